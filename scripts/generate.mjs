@@ -9,13 +9,13 @@ const { generatedFiles } = await import('../cli/dist/src/features/compose/genera
 const { commandReference } = await import('../cli/dist/src/reference/command-reference.js');
 const { generatedTables } = await import('../packages/api/dist/src/generated-tables.adapter.js');
 const { runtimeBehaviourPage } = await import('../services/kubelet/dist/test/runtime-suite/table.js');
-const { withContractTable } = await import('../e2e/dist/src/fault-contract/table.js');
+const { replaceContractTable } = await import('../e2e/dist/src/fault-contract/table.js');
 const { scenarioSchema } = await import('../cli/dist/src/features/failover/file/schema.js');
 const contentsByPath = {
   'examples/failover/scenario.schema.json': scenarioSchema(),
   ...generatedTables(),
   ...generatedFiles(),
-  'docs/faults/nodes-and-pods.md': withContractTable(
+  'docs/faults/nodes-and-pods.md': replaceContractTable(
     readFileSync(join(root, 'docs/faults/nodes-and-pods.md'), 'utf8'),
   ),
   'docs/reference/commands.md': commandReference(),

@@ -11,7 +11,7 @@ export const root = dirname(dirname(fileURLToPath(import.meta.url)));
 /** Installs all packages, checks the types and compiles the tests. */
 export function compile() {
   install();
-  const hash = hashFileStats(sources().filter((path) => /\.(c?ts|tsx|json)$/.test(path)));
+  const hash = hashFileStats(listSourceFiles().filter((path) => /\.(c?ts|tsx|json)$/.test(path)));
   runIfStale('node_modules/.kubelab-compiled', hash, () => {
     printStatus('compiling ...');
     run(
@@ -25,11 +25,11 @@ export function compile() {
 /** Builds the programs and the dashboard, without development packages or a type check. */
 export function prepareCluster() {
   install({ development: false });
-  const hash = hashFileStats(sources());
+  const hash = hashFileStats(listSourceFiles());
   const outputs = ['dist/kubelab.mjs', 'services/dashboard/dist/site/index.html'];
-  const stamp = 'node_modules/.kubelab-built';
-  if (!outputs.every((path) => existsSync(join(root, path)))) rmSync(join(root, stamp), { force: true });
-  runIfStale(stamp, hash, () => {
+  const stampPath = 'node_modules/.kubelab-built';
+  if (!outputs.every((path) => existsSync(join(root, path)))) rmSync(join(root, stampPath), { force: true });
+  runIfStale(stampPath, hash, () => {
     printStatus('building ...');
     // The in-browser cluster's worker bundle is outdated too. prepare() or `kubelab site` builds it again.
     rmSync(join(root, 'tab/dist/worker'), { recursive: true, force: true });
@@ -103,7 +103,7 @@ function hashOfLock() {
     packages,
     ...rest
   } = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8'));
-  const { version: _same, ...rootPackage } = packages[''];
+  const { version: _rootVersion, ...rootPackage } = packages[''];
   return createHash('sha256')
     .update(JSON.stringify({ ...rest, packages: { ...packages, '': rootPackage } }))
     .digest('hex');
@@ -125,12 +125,12 @@ function requireNode() {
 }
 
 function runIfStale(stampName, key, work) {
-  const stamp = join(root, stampName);
-  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === key) return;
+  const stampPath = join(root, stampName);
+  if (existsSync(stampPath) && readFileSync(stampPath, 'utf8') === key) return;
   // If the work fails halfway, the previous output is no longer valid either.
-  rmSync(stamp, { force: true });
+  rmSync(stampPath, { force: true });
   work();
-  writeFileSync(stamp, key);
+  writeFileSync(stampPath, key);
 }
 
 function run(command, args, failureMessage) {
@@ -148,7 +148,7 @@ function run(command, args, failureMessage) {
 }
 
 /** All files that the compiler or a bundler reads. */
-function sources() {
+function listSourceFiles() {
   const sourcePattern =
     /\.(c?ts|tsx)$|\/(tsconfig[\w.]*|package(-lock)?)\.json$|^\/(scripts\/build|services\/dashboard\/page|docs\/course)\//;
   const paths = [];

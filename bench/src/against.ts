@@ -79,13 +79,13 @@ export async function benchAgainst(options: Options): Promise<void> {
     const currentResults: Metrics[] = [];
     const baselineResults: Metrics[] = [];
     for (const prepare of selectedBenchmarks) {
-      const sides = [
+      const checkouts = [
         { measure: await prepare(root, options), results: currentResults },
         { measure: await prepare(folder, options), results: baselineResults },
       ];
       for (let round = 0; round < rounds; round += 1) {
         // Reverses the array in place, so that a different checkout runs first in each round.
-        for (const { measure, results } of sides.reverse()) {
+        for (const { measure, results } of checkouts.reverse()) {
           results[round] = new Map([...(results[round] ?? []), ...(await measure())]);
         }
       }
@@ -103,13 +103,13 @@ export async function benchAgainst(options: Options): Promise<void> {
 
 async function withCluster<T>(
   checkout: string,
-  use: (cluster: BenchCluster, startupMs: number) => Promise<T>,
+  work: (cluster: BenchCluster, startupMs: number) => Promise<T>,
 ): Promise<T> {
   const cluster = new BenchCluster(checkout);
   try {
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     await cluster.processes.up();
-    return await use(cluster, performance.now() - startedMs);
+    return await work(cluster, performance.now() - startedAtMs);
   } finally {
     await cluster.remove();
   }
@@ -120,12 +120,12 @@ function measureProcesses(checkout: string): Promise<Metrics> {
   return withCluster(checkout, async (cluster, startupMs) => {
     await sleep(settleMs);
     const components = [...(await measureComponents(cluster, () => sleep(idleMs))).values()];
-    const sum = (key: 'proportionalBytes' | 'cpuPercent') =>
+    const sumMetric = (key: 'proportionalBytes' | 'cpuPercent') =>
       components.reduce((total, metrics) => total + metrics[key], 0);
     return new Map([
       ['up to ready, ms', startupMs],
-      ['idle memory, MiB', sum('proportionalBytes') / 2 ** 20],
-      ['idle, % of a CPU', sum('cpuPercent')],
+      ['idle memory, MiB', sumMetric('proportionalBytes') / 2 ** 20],
+      ['idle, % of a CPU', sumMetric('cpuPercent')],
       ["leader killed to kubectl's write, ms", await measureFailoverMs(cluster.processes, 0)],
       ["import 'kubelab', ms", importMs],
       ['first startCluster(), ms', coldMs],

@@ -12,9 +12,9 @@ const recoveryMs = 3_000;
 export async function measureStartupMs(root: string): Promise<number> {
   const cluster = testCluster({ root, port, usesDefaultRuntime: true });
   try {
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     await cluster.up();
-    return performance.now() - startedMs;
+    return performance.now() - startedAtMs;
   } finally {
     await cluster.remove();
   }
@@ -23,7 +23,7 @@ export async function measureStartupMs(root: string): Promise<number> {
 /** Kills the Raft leader and returns the milliseconds until kubectl can write again. */
 export async function measureFailoverMs(cluster: TestCluster, round: number): Promise<number> {
   // Sends the signal directly, because `kubelab kill leader` blocks until a new leader is elected.
-  const leader = await cluster.withRole('etcd-raft', 'leader');
+  const leader = await cluster.waitForRole('etcd-raft', 'leader');
   if (leader.pid === null) throw new Error('the leader has no process');
   process.kill(leader.pid, 'SIGKILL');
   const killedAtMs = performance.now();

@@ -68,21 +68,21 @@ export async function benchEnvtest({ root, rounds, json, assets }: EnvtestOption
 async function measureRound(folder: string, env: object): Promise<RoundResult> {
   const { startEtcd, startApiserver, callApi, stop } = await createEnvironment(folder);
   try {
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     const etcd = await startEtcd();
     const apiserver = await startApiserver([], env);
     await waitUntil(
       'the namespace exists',
       async () => (await callApi('GET /api/v1/namespaces/default')).code === 200,
     );
-    const readyMs = performance.now() - startedMs;
+    const readyMs = performance.now() - startedAtMs;
     const readResidentKiB = (pid: number | undefined) =>
       Number(execFileSync('ps', ['-o', 'rss=', '-p', String(pid)]));
     const memoryMiB = (readResidentKiB(etcd.child.pid) + readResidentKiB(apiserver.child.pid)) / 1024;
-    const stoppingMs = performance.now();
+    const stopStartedAtMs = performance.now();
     await apiserver.stop();
     await etcd.stop();
-    return { readyMs, stopMs: performance.now() - stoppingMs, memoryMiB };
+    return { readyMs, stopMs: performance.now() - stopStartedAtMs, memoryMiB };
   } finally {
     await stop();
   }

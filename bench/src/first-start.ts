@@ -15,15 +15,15 @@ export function cloneCommit({ root, commit, folder }: Record<'root' | 'commit' |
  * npm's cache starts empty, as on a new machine. The cluster uses the default ports.
  */
 export function measureFirstStart(checkout: string): [title: string, seconds: number][] {
-  const temporary = mkdtempSync(join(tmpdir(), 'kubelab-first-start-'));
-  const folder = join(temporary, 'clone');
-  const env = { ...process.env, npm_config_cache: join(temporary, 'cache'), INIT_CWD: folder };
+  const tempDirectory = mkdtempSync(join(tmpdir(), 'kubelab-first-start-'));
+  const folder = join(tempDirectory, 'clone');
+  const env = { ...process.env, npm_config_cache: join(tempDirectory, 'cache'), INIT_CWD: folder };
   const runInClone = (command: string, ...args: string[]) =>
     execFileSync(command, args, { cwd: folder, env, stdio: 'pipe' });
   const timeStart = () => {
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     runInClone('npm', 'start', '--', '--detach');
-    const seconds = (performance.now() - startedMs) / 1_000;
+    const seconds = (performance.now() - startedAtMs) / 1_000;
     runInClone(process.execPath, 'dist/kubelab.mjs', 'down');
     return seconds;
   };
@@ -36,6 +36,6 @@ export function measureFirstStart(checkout: string): [title: string, seconds: nu
       ['edit a service and start again, s', timeStart()],
     ];
   } finally {
-    rmSync(temporary, { recursive: true, force: true });
+    rmSync(tempDirectory, { recursive: true, force: true });
   }
 }

@@ -7,7 +7,7 @@ const strings = ['', 'Cache', 'Map', '#entries', 'table'];
  * Builds a V8 heap snapshot with the path root -> Cache -> Map (field `#entries`) -> table. The root also has
  * a weak edge to the table, which must be ignored.
  */
-function snapshotWith(tableBytes: number): HeapSnapshot {
+function buildSnapshot(tableBytes: number): HeapSnapshot {
   const meta = {
     node_fields: ['type', 'name', 'self_size', 'edge_count'],
     node_types: [['hidden', 'object']],
@@ -32,7 +32,7 @@ function snapshotWith(tableBytes: number): HeapSnapshot {
 }
 
 t.test('growth is attributed to the field that retains it', async (t) => {
-  t.strictSame(computeHeapGrowth(sumBytesByRetainer(snapshotWith(1_000)), sumBytesByRetainer(snapshotWith(101_000))), {
+  t.strictSame(computeHeapGrowth(sumBytesByRetainer(buildSnapshot(1_000)), sumBytesByRetainer(buildSnapshot(101_000))), {
     beforeBytes: 1_048,
     afterBytes: 101_048,
     retainers: [{ name: 'Cache.#entries', growthBytes: 100_000 }],

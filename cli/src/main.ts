@@ -8,7 +8,7 @@ import { isatty } from 'node:tty';
 import { fileURLToPath } from 'node:url';
 import { collectGarbageWhenIdle } from '@kubelab/component/idle-collection';
 import { createTelemetry } from '@kubelab/telemetry';
-import { terminalLine, UsageError } from '@kubelab/terminal';
+import { renderLine, UsageError } from '@kubelab/terminal';
 import { createLinks } from '@kubelab/wire';
 import {
   createRealWorld,
@@ -20,7 +20,7 @@ import {
 import { defaultDataDirectory } from './cluster/data-directory.js';
 import type { CommandHost } from './host/command-host.js';
 import { rememberOwner } from './host/owner.adapter.js';
-import { mountPoint, sharedPath } from './host/shared-directory.js';
+import { mountPoint, toContainerPath } from './host/shared-directory.js';
 import { keyboardSignals, onInterrupt, handleOutputFailure, withCleanUp } from './host/signals.adapter.js';
 import { createProgram } from './program.js';
 
@@ -100,9 +100,9 @@ async function readLine(): Promise<string | undefined> {
 }
 
 function resolvePath(userPath: string): string {
-  const shared = process.env.KUBELAB_SHARED_DIRECTORY;
-  if (shared === undefined) return resolve(workingDirectory, userPath);
-  const path = sharedPath({ shared, workingDirectory }, userPath);
+  const hostDirectory = process.env.KUBELAB_SHARED_DIRECTORY;
+  if (hostDirectory === undefined) return resolve(workingDirectory, userPath);
+  const path = toContainerPath({ hostDirectory, workingDirectory }, userPath);
   if (!isAbsolute(path)) process.on('exit', rememberOwner(path));
   return path;
 }
@@ -121,10 +121,10 @@ function example(name: string): string {
 const host: CommandHost = {
   world,
   terminal: {
-    print: (line) => void process.stdout.write(`${terminalLine(line)}\n`),
+    print: (line) => void process.stdout.write(`${renderLine(line)}\n`),
     write: (bytes) => void process.stdout.write(bytes),
     drained: () => new Promise((done) => void process.stdout.write('', () => done())),
-    progress: (line) => void process.stderr.write(`${terminalLine(line)}\n`),
+    progress: (line) => void process.stderr.write(`${renderLine(line)}\n`),
     colour: process.stdout.isTTY === true && process.env.NO_COLOR === undefined,
     columns: process.stdout.columns,
   },
@@ -150,7 +150,7 @@ const host: CommandHost = {
       }),
     ),
   },
-  wireContext: (name, logPath) => {
+  createWireContext: (name, logPath) => {
     const identity = { component: 'cli', instance: name, world, keepsJournal: name === 'supervisor' };
     const logOptions = logPath === undefined ? silentLogOptions : { logPath };
     const telemetry = createTelemetry({ ...identity, ...logOptions });
@@ -185,7 +185,7 @@ async function main(): Promise<void> {
     if (!(isUserError || error instanceof DiskError || error instanceof NetworkError)) throw error;
     const isMissing = error instanceof DiskError && error.code === 'notFound';
     const message = isMissing ? `${error.path} does not exist` : error.message;
-    process.stderr.write(`kubelab: ${terminalLine(message)}\n`);
+    process.stderr.write(`kubelab: ${renderLine(message)}\n`);
     process.exit(error instanceof UsageError ? error.exitCode : 1);
   }
 }

@@ -33,17 +33,17 @@ export function createProgram(baseHost: CommandHost, exit: (code: number) => voi
   let exitCode = 0;
   const dataDirectory = () => resolveDataDirectory(baseHost, program.opts());
   const host = withHints(baseHost, dataDirectory);
-  const withCode = async (work: Promise<number>) => {
+  const setExitCode = async (work: Promise<number>) => {
     exitCode = await work;
   };
 
   const sections = commandGroups(exit).map(({ title, commands }) => {
     const previousCount = program.commands.length;
-    for (const addCommand of commands) addCommand(program, host, dataDirectory, withCode);
+    for (const addCommand of commands) addCommand(program, host, dataDirectory, setExitCode);
     const addedCommands = program.commands.slice(previousCount);
     return { title, rows: addedCommands.map((command) => [command.name(), command.description()] as const) };
   });
-  for (const addCommand of hiddenCommands) addCommand(program, host, dataDirectory, withCode);
+  for (const addCommand of hiddenCommands) addCommand(program, host, dataDirectory, setExitCode);
   addHelpCommand(program, host, sections);
   refuseTestsInContainer(program, host);
   pointToHelp(program, program.name());

@@ -11,7 +11,7 @@ import { addIncidentsCommand } from './commands/incidents.js';
 import { addKillCommand, otherControlCommands } from './commands/kill.js';
 import { addLogsCommand } from './commands/logs.js';
 import { addMetricsCommand } from './commands/metrics.js';
-import { scenarioCommands } from './commands/scenario.js';
+import { defineScenarioCommand } from './commands/scenario.js';
 import { addStatusCommand } from './commands/status.js';
 import { addTraceCommand } from './commands/trace.js';
 import { addVerdictCommand } from './commands/verdict.js';
@@ -29,7 +29,7 @@ export interface TabHost
     | 'terminal'
     | 'version'
     | 'resolvePath'
-    | 'wireContext'
+    | 'createWireContext'
     | 'onInterrupt'
     | 'readStdin'
     | 'readLine'
@@ -79,7 +79,7 @@ export function completionsAfter(host: TabHost, words: readonly string[]): strin
   ];
 }
 
-function createTabProgram(tabHost: TabHost, withCode: (work: Promise<number>) => Promise<void>): Command {
+function createTabProgram(tabHost: TabHost, setExitCode: (work: Promise<number>) => Promise<void>): Command {
   const host = toCommandHost(tabHost);
   const program = withPlainHelp(new Command('kubelab'))
     .description("Shows what this cluster's components do, and injects faults on demand.")
@@ -107,11 +107,11 @@ function createTabProgram(tabHost: TabHost, withCode: (work: Promise<number>) =>
     addTraceCommand,
     addWhyCommand,
     addVerdictCommand,
-    scenarioCommands(),
+    defineScenarioCommand(),
     addChaosCommand,
     defineExerciseCommand(),
   ];
-  for (const addCommand of commandAdders) addCommand(program, host, () => host.dataDirectory, withCode);
+  for (const addCommand of commandAdders) addCommand(program, host, () => host.dataDirectory, setExitCode);
   pointToHelp(program, program.name());
   return program;
 }

@@ -7,7 +7,7 @@ import { pollUntil } from '../src/features/addons/api.js';
 import { readAddonObjects } from '../src/features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../src/features/addons/contract.js';
 import { downloadCrd, gatewayCrdNames, selectCrds } from '../src/features/addons/gateway-api.js';
-import { belongsToAddon, isWorkload, stateOf, explainNoImageSupport } from '../src/features/addons/state.js';
+import { belongsToAddon, isWorkload, computeAddonState, explainNoImageSupport } from '../src/features/addons/state.js';
 
 const world = createRealWorld({ host: 'test' });
 const root = fileURLToPath(new URL('../../..', import.meta.url));
@@ -47,7 +47,7 @@ t.test('the state says why an add-on is not ready', async (t) => {
       { ...store, status: { ...deploymentStatus, ...deployment } } as Deployment,
       { ...collector, status: { ...daemonSetStatus, ...daemonSet } } as DaemonSet,
     ];
-    return stateOf({ addonObjects, installedObjects, pods });
+    return computeAddonState({ addonObjects, installedObjects, pods });
   };
   const makePod = (nodeName: string, status: object): Pod => ({
     apiVersion: 'v1',
@@ -58,9 +58,9 @@ t.test('the state says why an add-on is not ready', async (t) => {
   });
   const crashLoopStatus = { containerStatuses: [{ state: { waiting: { reason: 'CrashLoopBackOff' } } }] };
 
-  t.equal(stateOf({ addonObjects, installedObjects: [], pods: [] }).state, 'disabled');
+  t.equal(computeAddonState({ addonObjects, installedObjects: [], pods: [] }).state, 'disabled');
   t.strictSame(stateWith({}), { state: 'ready', reasons: [] });
-  t.match(stateOf({ addonObjects, installedObjects: addonObjects.slice(1), pods: [] }).reasons, [
+  t.match(computeAddonState({ addonObjects, installedObjects: addonObjects.slice(1), pods: [] }).reasons, [
     'Deployment kube-system/log-store is missing',
     'DaemonSet kube-system/log-collector is waiting for the controller-manager',
   ]);
@@ -99,8 +99,8 @@ t.test('unreachable, altered or incomplete CRD downloads are rejected with a sug
 });
 
 t.test('waiting retries while the apiserver is down, until the timeout', async (t) => {
-  const unavailable = () => Promise.reject(statusErrors.serviceUnavailable('away'));
-  const responses = [() => Promise.resolve(true), unavailable];
-  t.ok(await pollUntil({ world }, 60_000, () => (responses.pop() ?? unavailable)()));
-  await t.rejects(pollUntil({ world }, 0, unavailable), /away/);
+  const rejectUnavailable = () => Promise.reject(statusErrors.serviceUnavailable('away'));
+  const responses = [() => Promise.resolve(true), rejectUnavailable];
+  t.ok(await pollUntil({ world }, 60_000, () => (responses.pop() ?? rejectUnavailable)()));
+  await t.rejects(pollUntil({ world }, 0, rejectUnavailable), /away/);
 });

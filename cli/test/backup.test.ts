@@ -3,10 +3,10 @@ import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gzipSync } from 'node:zlib';
-import { type PersistentVolume, parseVersion, storeRecord } from '@kubelab/api';
+import { type PersistentVolume, parseVersion, encodeFormatRecord } from '@kubelab/api';
 import { tarHeader } from '@kubelab/kubelet/backup';
 import { readCluster, writeCluster } from '@kubelab/supervisor/cluster';
-import { withSettledMembers } from '@kubelab/supervisor/service';
+import { withoutPendingJoins } from '@kubelab/supervisor/service';
 import { createRealWorld } from '@kubelab/world';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t, { type Test } from 'tap';
@@ -15,7 +15,7 @@ import { readArchive, writeArchive } from '../src/features/backup/archive.js';
 import { type OpenFile, openFile, writeAtomically } from '../src/features/backup/files.adapter.js';
 import { nextRevision, type RestoreDriver, runRestore } from '../src/features/backup/steps.js';
 import type { BackupKeys } from '../src/features/backup/stored-objects.js';
-import { storeMembers, targetOf } from '../src/features/backup/target.js';
+import { etcdPeerAddresses, restoreTargetOf } from '../src/features/backup/target.js';
 import { recordVersionOnHost, restoredMinorVersions } from '../src/features/backup/version.js';
 import { VolumeSaver } from '../src/features/backup/volume-saver.js';
 
@@ -63,25 +63,25 @@ t.test('corrupted, truncated, non-backup and newer-format files are rejected', a
       () => 'accepted',
       (error: Error) => `${error.name}: ${error.message}`,
     );
-  const unnoticed: string[] = [];
+  const undetectedDamage: string[] = [];
   for (let offset = 0; offset < bytes.length; offset += 16) {
     const corruptedBytes = Buffer.from(bytes);
     corruptedBytes.writeUInt8(corruptedBytes.readUInt8(offset) ^ 1, offset);
     for (const response of [await readError(corruptedBytes), await readError(bytes.subarray(0, offset))])
-      if (!response.startsWith('UsageError: lab.tar ')) unnoticed.push(`${offset}: ${response}`);
+      if (!response.startsWith('UsageError: lab.tar ')) undetectedDamage.push(`${offset}: ${response}`);
   }
-  t.strictSame(unnoticed, []);
+  t.strictSame(undetectedDamage, []);
   t.match(await readError(Buffer.concat([bytes, Buffer.alloc(512)])), /is damaged/);
   t.match(await readError(Buffer.alloc(0)), /is empty/);
   t.match(await readError(Buffer.from('kind: Pod\n')), /is neither a kubelab backup/);
   const newerArchive = Buffer.from(bytes.toString('latin1').replace('"format": 1', '"format": 2'), 'latin1');
   t.match(await readError(newerArchive), /written by a newer version/);
-  const top = makeEntry('volumes/a', 'directory');
+  const volumeRoot = makeEntry('volumes/a', 'directory');
   for (const entries of [
     [makeEntry('pki/ca.key', 'file')],
-    [top, makeEntry('volumes/a/../../pki', 'directory')],
-    [top, makeEntry('volumes/a/etc', 'symlink'), makeEntry('volumes/a/etc/new', 'file')],
-    [top, makeEntry('volumes/b', 'directory'), top],
+    [volumeRoot, makeEntry('volumes/a/../../pki', 'directory')],
+    [volumeRoot, makeEntry('volumes/a/etc', 'symlink'), makeEntry('volumes/a/etc/new', 'file')],
+    [volumeRoot, makeEntry('volumes/b', 'directory'), volumeRoot],
   ])
     t.match(
       await readError(await buildArchive(...entries)),
@@ -152,7 +152,7 @@ t.test('a volume in any state is saved or named', async (t) => {
       },
     });
     await buffer(saver.readEntries([...existingVolumes, ...deletedDuringBackup]));
-    t.strictSame([...saver.saved], pathsWithData);
+    t.strictSame([...saver.savedPaths], pathsWithData);
     t.strictSame(
       saver.gaps.toArray().map((gap) => /(\w+):/.exec(gap)?.[1]),
       ['Bound', 'foreign', 'joined', 'disk', 'deleted'],
@@ -174,10 +174,10 @@ async function recordRestoreCalls(t: Test, failingStep: string, reason?: RegExp)
     if (name === failingStep) throw new Error('it fails');
   };
   const stepsOf = (name: string) => ({ unstage: makeStep(`unstage ${name}`), install: makeStep(`install ${name}`) });
-  const site: RestoreDriver = {
+  const driver: RestoreDriver = {
     prepare: async () => ['a', 'b'],
     getMember: (name) => ({ stage: makeStep(`stage ${name}`), fence: makeStep(`fence ${name}`), ...stepsOf(name) }),
-    volumes: () => ({
+    getVolumes: () => ({
       stage: () => makeStep('stage v')().then(() => 0),
       provide: makeStep('provide d'),
       ...stepsOf('v'),
@@ -196,33 +196,33 @@ async function recordRestoreCalls(t: Test, failingStep: string, reason?: RegExp)
     unrestoredDisks: ['disks/d'],
     members: { a: address, b: address },
   };
-  const work = runRestore(world, site, plan, { progress: () => {}, interruptSignal: interruption.signal });
+  const work = runRestore(world, driver, plan, { progress: () => {}, interruptSignal: interruption.signal });
   await (reason === undefined ? work : t.rejects(work, reason));
   return calls.join(', ');
 }
 
 t.test('members are fenced only after staging, and get their data only after all have stopped', async (t) => {
-  const staged = 'stage a, stage b, stage v';
+  const stagingCalls = 'stage a, stage b, stage v';
   t.equal(
     await recordRestoreCalls(t, ''),
-    `${staged}, fence a, fence b, halt, install v, install a, install b, provide d, resume`,
+    `${stagingCalls}, fence a, fence b, halt, install v, install a, install b, provide d, resume`,
   );
   t.equal(
     await recordRestoreCalls(t, 'stage v', /Nothing was restored/),
-    `${staged}, unstage a, unstage b, unstage v`,
+    `${stagingCalls}, unstage a, unstage b, unstage v`,
   );
-  t.equal(await recordRestoreCalls(t, 'fence b', /run it again/), `${staged}, fence a, fence b`);
+  t.equal(await recordRestoreCalls(t, 'fence b', /run it again/), `${stagingCalls}, fence a, fence b`);
 });
 
 t.test('after a signal at any step, a restore is undone or finished', async (t) => {
-  const whole = await recordRestoreCalls(t, '');
-  for (const step of whole.split(', '))
+  const allCalls = await recordRestoreCalls(t, '');
+  for (const step of allCalls.split(', '))
     if (step.startsWith('stage'))
       t.match(
         await recordRestoreCalls(t, `signal at ${step}`, /nothing was restored/),
         /^(stage ., )+unstage a, unstage b, unstage v$/,
       );
-    else t.equal(await recordRestoreCalls(t, `signal at ${step}`), whole);
+    else t.equal(await recordRestoreCalls(t, `signal at ${step}`), allCalls);
 });
 
 t.test('revisions grow, even if all disks are lost or the clock goes back', async (t) => {
@@ -239,8 +239,8 @@ t.test('members that join become voters, and one that leaves gets no data', asyn
     'etcd-raft-1': { phase: 'replacing', joins: true },
     'etcd-raft-2': { phase: 'leaving' },
   } as const;
-  t.strictSame(Object.keys(storeMembers({ ...cluster, own })), ['etcd-raft-0', 'etcd-raft-1']);
-  t.strictSame(withSettledMembers({ ...cluster, own }).own, { ...own, 'etcd-raft-1': { joins: true } });
+  t.strictSame(Object.keys(etcdPeerAddresses({ ...cluster, own })), ['etcd-raft-0', 'etcd-raft-1']);
+  t.strictSame(withoutPendingJoins({ ...cluster, own }).own, { ...own, 'etcd-raft-1': { joins: true } });
 });
 
 /** Builds store keys from objects, which are given by their paths below /registry/. */
@@ -300,7 +300,7 @@ const composeObjects = {
 t.test('objects are adapted to another cluster', async (t) => {
   const { keys, values, objectAt } = makeBackupKeys(composeObjects);
   values.set('/kubelab/clusterips/10.96.3.4', 'default/web');
-  t.equal(adaptToTarget(keys, targetOf(cluster, 'new')).length, 4);
+  t.equal(adaptToTarget(keys, restoreTargetOf(cluster, 'new')).length, 4);
   t.strictSame(objectAt('core/services/default/web').spec, {
     clusterIP: '127.103.3.4',
     clusterIPs: ['127.103.3.4'],
@@ -325,21 +325,21 @@ t.test('objects are adapted to another cluster', async (t) => {
 });
 
 t.test('Nodes keep the labels and taints that the cluster configures for them', async (t) => {
-  const saved = {
+  const savedNode = {
     metadata: { labels: { old: 'a', mine: 'b' }, annotations: { 'kubelab.dev/given': 'old' } },
   };
-  const { keys, objectAt } = makeBackupKeys({ 'core/nodes/node-1': saved, 'core/nodes/node-2': saved });
+  const { keys, objectAt } = makeBackupKeys({ 'core/nodes/node-1': savedNode, 'core/nodes/node-2': savedNode });
   const own = { 'node-1': { labels: { disk: 'ssd' }, taints: ['gpu=true:NoSchedule'] } };
-  adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, own }, ''));
+  adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 2, own }, ''));
   t.strictSame(objectAt('core/nodes/node-1').metadata.labels, { mine: 'b', disk: 'ssd' });
   t.strictSame(objectAt('core/nodes/node-1').spec.taints, [{ key: 'gpu', value: 'true', effect: 'NoSchedule' }]);
-  t.strictSame(objectAt('core/nodes/node-2').metadata.labels, saved.metadata.labels);
+  t.strictSame(objectAt('core/nodes/node-2').metadata.labels, savedNode.metadata.labels);
 });
 
 t.test('the volumes of a missing node move to a node without taints', async (t) => {
   const { keys, objectAt } = makeBackupKeys(composeObjects);
   const own = { 'node-3': { taints: ['gpu=true:NoSchedule'] } };
-  adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));
+  adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 2, numbers: { kubelet: [1, 3] }, own }, 'old'));
   t.strictSame(objectAt('core/persistentvolumes/pvc-1').spec.nodeAffinity, affinityTo('node-1'));
 });
 
@@ -348,11 +348,11 @@ t.test(
   async (t) => {
     const { keys, values } = makeBackupKeys(composeObjects);
     const originalValues = [...values];
-    t.strictSame(adaptToTarget(keys, targetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
+    t.strictSame(adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 2, containers: true }, 'old')), []);
     t.strictSame([...values], originalValues);
-    t.throws(() => adaptToTarget(keys, targetOf({ ...cluster, nodes: 0 }, 'old')), /has no node/);
+    t.throws(() => adaptToTarget(keys, restoreTargetOf({ ...cluster, nodes: 0 }, 'old')), /has no node/);
     const ipv6 = makeBackupKeys({ 'core/services/default/six': { spec: { clusterIP: 'fd00::5' } } });
-    t.throws(() => adaptToTarget(ipv6.keys, targetOf(cluster, '')), /default\/six.*--ip-families/);
+    t.throws(() => adaptToTarget(ipv6.keys, restoreTargetOf(cluster, '')), /default\/six.*--ip-families/);
     t.throws(
       () => requireKubelabKeys(makeBackupKeys({ 'namespaces/default': {} }).keys, 'f'),
       /not from a kubelab cluster/,
@@ -372,7 +372,7 @@ t.test('only a Compose cluster that replaces a lost cluster adopts the version o
   t.equal(minorAfterRestore('1.36-lenient', 'old'), 36, 'its own backup from before an upgrade');
   t.equal(minorAfterRestore('1.36', 'new'), 36, 'an explicitly chosen version is kept');
   t.equal(minorAfterRestore('1.36-lenient', 'new', false), 36, 'processes');
-  keys.put('/kubelab/format', storeRecord(37));
+  keys.put('/kubelab/format', encodeFormatRecord(37));
   t.throws(() => minorAfterRestore('1.36-lenient', 'new'), /start it with KUBELAB_KUBERNETES_VERSION=1.37/);
   await writeCluster(world, cluster);
   await recordVersionOnHost(world, cluster, { minor: 35, isStrict: false });

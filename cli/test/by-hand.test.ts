@@ -17,15 +17,15 @@ import {
   requireInstance,
   withInstance,
 } from '../src/features/by-hand/plan.js';
-import { factsOf, findProblems, startProblem, staticPodProblem } from '../src/features/by-hand/problems.js';
+import { factsOf, findProblems, findStartProblem, findStaticPodProblem } from '../src/features/by-hand/problems.js';
 import { findComponentProcesses } from '../src/features/by-hand/processes.adapter.js';
 import { findTutorialProgress, steps } from '../src/features/by-hand/steps.js';
 
 const world = createRealWorld({ host: 'test' });
 const clusterWithoutComponents = emptyCluster(10_443, '/checkout/.kubelab-hand');
-const up = { isAdded: true, pid: 100, status: { ready: true, role: 'serving' } };
+const runningState = { isAdded: true, pid: 100, status: { ready: true, role: 'serving' } };
 const stoppedState = { isAdded: true };
-const etcdAndApiserver = { 'etcd-raft-0': up, 'apiserver-0': up };
+const etcdAndApiserver = { 'etcd-raft-0': runningState, 'apiserver-0': runningState };
 
 /** Describes a cluster that has only the given components. */
 function makeFacts(overrides: Readonly<Record<string, Partial<ComponentFacts>>>): ClusterFacts {
@@ -40,7 +40,7 @@ function makeFacts(overrides: Readonly<Record<string, Partial<ComponentFacts>>>)
   };
 }
 
-const startError = (clusterFacts: ClusterFacts, name: string) => startProblem(clusterFacts, factsOf(clusterFacts, name));
+const startError = (clusterFacts: ClusterFacts, name: string) => findStartProblem(clusterFacts, factsOf(clusterFacts, name));
 
 t.test('the steps are the numbered sections of the guide', async (t) => {
   const guide = readFileSync(new URL('../../../docs/start/by-hand.md', import.meta.url), 'utf8');
@@ -54,10 +54,10 @@ t.test('the next step follows the last finished step; only required steps count 
   t.match(findTutorialProgress(makeFacts({})).nextStep, { number: 2 });
   const objects = { hasDeployment: true, hasNode: true, hasBoundPod: false };
   t.match(
-    findTutorialProgress({ ...makeFacts({ ...etcdAndApiserver, 'controller-manager-0': up }), objects }).nextStep?.command,
+    findTutorialProgress({ ...makeFacts({ ...etcdAndApiserver, 'controller-manager-0': runningState }), objects }).nextStep?.command,
     /binding \|/,
   );
-  const clusterFacts = makeFacts({ ...etcdAndApiserver, 'controller-manager-0': up, 'node-1': up });
+  const clusterFacts = makeFacts({ ...etcdAndApiserver, 'controller-manager-0': runningState, 'node-1': runningState });
   t.match(findTutorialProgress(clusterFacts).nextStep, { number: 10, command: 'kubelab by-hand start kube-proxy-1' });
   t.strictSame(findProblems(clusterFacts), [
     "step 8 (The scheduler) was skipped, so pods are not scheduled: 'kubelab by-hand start scheduler-0'",
@@ -69,14 +69,14 @@ t.test(
   async (t) => {
     const apiserverProblems = (state: Partial<ComponentFacts>) =>
       findProblems(makeFacts({ ...etcdAndApiserver, 'apiserver-0': state })).join('\n');
-    t.equal(apiserverProblems(up), '');
+    t.equal(apiserverProblems(runningState), '');
     t.match(
       apiserverProblems({ ...stoppedState, lastError: 'no space' }),
       /^apiserver-0 is not running \(no space\).*start apiserver-0'$/,
     );
-    t.match(apiserverProblems({ ...up, status: undefined }), /^apiserver-0 is running but not responding/);
+    t.match(apiserverProblems({ ...runningState, status: undefined }), /^apiserver-0 is running but not responding/);
     t.match(
-      apiserverProblems({ ...up, status: { ready: false, role: '' } }),
+      apiserverProblems({ ...runningState, status: { ready: false, role: '' } }),
       /is not ready.*log apiserver-0'$/,
     );
     t.match(apiserverProblems({ takenPort: 10_444 }), /^port 10444, which apiserver-0 needs, is in use/);
@@ -102,7 +102,7 @@ t.test('a learner does not count for the quorum, and a promoted member does', as
 });
 
 t.test('a start is refused while something that the component needs is missing', async (t) => {
-  t.match(startError(makeFacts({ 'etcd-raft-0': up }), 'node-1'), /needs an apiserver.*start apiserver-0'/);
+  t.match(startError(makeFacts({ 'etcd-raft-0': runningState }), 'node-1'), /needs an apiserver.*start apiserver-0'/);
   t.match(startError(makeFacts(etcdAndApiserver), 'etcd-raft-1'), /add-learner etcd-raft-1'/);
   const stoppedStaticPod = { ...stoppedState, isStatic: true };
   t.equal(startError(makeFacts({ 'etcd-raft-0': stoppedStaticPod, 'apiserver-0': stoppedStaticPod }), 'node-1'), undefined);
@@ -110,12 +110,12 @@ t.test('a start is refused while something that the component needs is missing',
 
 t.test('static pods need a kubelet, and can restart etcd when it is down', async (t) => {
   const staticPodError = (clusterFacts: ClusterFacts, ...names: string[]) =>
-    staticPodProblem(
+    findStaticPodProblem(
       clusterFacts,
       names.map((name) => factsOf(clusterFacts, name)),
     );
   t.match(staticPodError(makeFacts(etcdAndApiserver), 'apiserver-0'), /need a kubelet/);
-  const known = makeFacts({ ...etcdAndApiserver, 'etcd-raft-0': stoppedState, 'node-1': up });
+  const known = makeFacts({ ...etcdAndApiserver, 'etcd-raft-0': stoppedState, 'node-1': runningState });
   t.match(staticPodError(known, 'node-1'), /not a control plane component/);
   t.match(staticPodError(known, 'scheduler-0'), /not part of the cluster yet/);
   t.match(staticPodError(known, 'apiserver-0'), /needs etcd/);
@@ -143,19 +143,19 @@ t.test('each defect of a certificate is named', async (t) => {
     await ensurePki(world, folder, [certRequest, { ...certRequest, name: 'b', hosts: ['b'] }]);
     return new Map(readdirSync(folder).map((name) => [name, readFileSync(`${folder}/${name}`, 'utf8')]));
   };
-  const [valid, foreignFiles] = [await createPkiFiles(`${directory}/own`), await createPkiFiles(`${directory}/foreign`)];
+  const [validFiles, foreignFiles] = [await createPkiFiles(`${directory}/own`), await createPkiFiles(`${directory}/foreign`)];
   const nowMs = world.clock.nowMs();
   const defectWith = (file: string, text = '') =>
-    findCertificateDefect(new Map([...valid, [file, text]]), certRequest, nowMs);
-  t.equal(findCertificateDefect(valid, certRequest, nowMs), undefined);
-  t.match(findCertificateDefect(valid, { ...certRequest, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
-  t.match(findCertificateDefect(valid, { ...certRequest, commonName: 'bob' }, nowMs), /ann instead of bob/);
-  t.match(findCertificateDefect(valid, { ...certRequest, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
-  t.match(findCertificateDefect(valid, certRequest, nowMs + 400 * 86_400_000), /expired at/);
+    findCertificateDefect(new Map([...validFiles, [file, text]]), certRequest, nowMs);
+  t.equal(findCertificateDefect(validFiles, certRequest, nowMs), undefined);
+  t.match(findCertificateDefect(validFiles, { ...certRequest, sharedKeys: ['c.key'] }, nowMs), /c.key is missing/);
+  t.match(findCertificateDefect(validFiles, { ...certRequest, commonName: 'bob' }, nowMs), /ann instead of bob/);
+  t.match(findCertificateDefect(validFiles, { ...certRequest, organizations: ['nodes'] }, nowMs), /lacks the group nodes/);
+  t.match(findCertificateDefect(validFiles, certRequest, nowMs + 400 * 86_400_000), /expired at/);
   t.match(defectWith('a.crt', 'text'), /is not a certificate/);
   t.match(defectWith('a.crt', foreignFiles.get('a.crt')), /not signed by the cluster's CA/);
-  t.match(defectWith('a.crt', valid.get('b.crt')), /not valid for the host a/);
-  t.match(defectWith('a.key', valid.get('b.key')), /is not the key/);
+  t.match(defectWith('a.crt', validFiles.get('b.crt')), /not valid for the host a/);
+  t.match(defectWith('a.key', validFiles.get('b.key')), /is not the key/);
 });
 
 t.test("only processes of a component's program with a certificate of this folder are found", async (t) => {

@@ -96,7 +96,7 @@ t.test('a fault is parsed from command-line arguments', async (t) => {
 });
 
 t.test('a wrong argument gives an error with the expected value, and exit code 2', async (t) => {
-  const wrong: readonly (readonly [string, FaultOptions, RegExp])[] = [
+  const invalidCases: readonly (readonly [string, FaultOptions, RegExp])[] = [
     ['explode leader', {}, /one of kill, stop/],
     ['kill', {}, /kill\.target: must be an instance/],
     ['partition leader', {}, /2 to 16 lists/],
@@ -109,7 +109,7 @@ t.test('a wrong argument gives an error with the expected value, and exit code 2
     ['disk leader', {}, /full: true/],
     ['clock leader', { skew: 'x' }, /clock\.skew/],
   ];
-  for (const [words, options, message] of wrong)
+  for (const [words, options, message] of invalidCases)
     t.throws(() => parseFaultArguments(words.split(' '), options), { message, exitCode: 2 }, words);
 });
 

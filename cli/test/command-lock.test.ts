@@ -30,16 +30,16 @@ function setUp(target: KnownCluster) {
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
   const address = supervisorAddress(containers.cluster);
-  const [context, supervisor] = [createContext('cli'), createContext(address.host)];
+  const [context, supervisorContext] = [createContext('cli'), createContext(address.host)];
   const lines: string[] = [];
   const recordLine = (line: string) => void lines.push(line);
   const terminal = { print: recordLine, progress: recordLine, write: () => {}, colour: false };
-  const host = { world: context.world, terminal, wireContext: () => context };
+  const host = { world: context.world, terminal, createWireContext: () => context };
   return {
     lines,
     sleep: (ms: number) => context.world.timers.sleep(ms),
-    serve: (service: WireService = { stream: { [lockMethod]: createLockHandler() } }) =>
-      serveWire(supervisor, { address, tls, services: [service] }),
+    startSupervisor: (service: WireService = { stream: { [lockMethod]: createLockHandler() } }) =>
+      serveWire(supervisorContext, { address, tls, services: [service] }),
     command: (command: string, waitMs: number, work?: (lock: CommandLock) => Promise<unknown>) =>
       withCommandLock(host, { target, command, waitMs }, async (lock) => work?.(lock)).then(
         () => recordLine(`${command} done`),
@@ -57,9 +57,9 @@ const inUseMessage = "the cluster is in use by 'kubelab backup'. Try again when 
 
 for (const [name, cluster] of Object.entries({ processes, containers }))
   t.test(`with ${name}, a second command waits for the lock or is refused`, async (t) => {
-    const { lines, sleep, serve, command, run } = setUp(cluster);
+    const { lines, sleep, startSupervisor, command, run } = setUp(cluster);
     await run(async () => {
-      await serve();
+      await startSupervisor();
       const runningBackup = command('backup', 0, () => sleep(5_000));
       await sleep(1_000);
       await command('restore', 0);
@@ -69,17 +69,17 @@ for (const [name, cluster] of Object.entries({ processes, containers }))
   });
 
 t.test('a command starts without a supervisor, and keeps the lock across supervisor restarts', async (t) => {
-  const { lines, sleep, serve, command, run } = setUp(containers);
+  const { lines, sleep, startSupervisor, command, run } = setUp(containers);
   await run(async () => {
     await command('backup', 0, async () => {
       for (let starts = 0; starts < 2; starts += 1) {
-        const server = await serve();
+        const server = await startSupervisor();
         await sleep(5_000);
         await command('restore', 0);
         await server.close(0);
       }
     });
-    await serve({});
+    await startSupervisor({});
     await command('add', 0);
   });
   t.strictSame(lines, [inUseMessage, inUseMessage, 'backup done', 'add done']);

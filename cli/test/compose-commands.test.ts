@@ -83,18 +83,18 @@ t.test('set-up leaves the files of a running cluster of processes alone', async 
 });
 
 t.test('commands use published ports from the machine, and service names inside the network', async (t) => {
-  const [hostView, tools] = [
+  const [hostView, containerView] = [
     (await loadCluster(`${hostDirectory}/compose`)).cluster,
     (await loadCluster(containerDirectory)).cluster,
   ];
   t.strictSame(addressesOf(hostView, 'chaos'), [{ host: '127.0.0.1', port: 27_000 }]);
-  t.strictSame(addressesOf(tools, 'chaos'), [{ host: 'chaos-0', port: 6500 }]);
+  t.strictSame(addressesOf(containerView, 'chaos'), [{ host: 'chaos-0', port: 6500 }]);
   t.strictSame(nodePortAddress(hostView, 30_080), { host: '127.0.0.1', port: 20_080 });
   t.equal(nodePortAddress(hostView, 32_000), undefined, 'port 32000 is not published');
   t.strictSame(supervisorAddress(hostView), { host: '127.0.0.1', port: 26_495 });
-  t.strictSame(supervisorAddress(tools), { host: 'supervisor', port: 6495 });
+  t.strictSame(supervisorAddress(containerView), { host: 'supervisor', port: 6495 });
   t.strictSame(
-    [6464, 30_080].map((port) => publishedPort(tools, port)),
+    [6464, 30_080].map((port) => publishedPort(containerView, port)),
     [26_464, 20_080],
   );
 });
@@ -133,7 +133,7 @@ t.test('`kubelab env prometheus` prints host ports and paths, even in a containe
 });
 
 t.test('commands prefer a running cluster (processes first), then the one started last', async (t) => {
-  const serve = async (directory: string) => {
+  const startSupervisor = async (directory: string) => {
     const server = await serveWire(context, {
       address: local(0),
       tls: (await loadCluster(directory)).tls,
@@ -143,7 +143,7 @@ t.test('commands prefer a running cluster (processes first), then the one starte
     return server;
   };
   // The supervisors listen on free ports, which are then written to each cluster's cluster.json.
-  const [processSupervisor, composeSupervisor] = [await serve(hostDirectory), await serve(`${hostDirectory}/compose`)];
+  const [processSupervisor, composeSupervisor] = [await startSupervisor(hostDirectory), await startSupervisor(`${hostDirectory}/compose`)];
   const port = processSupervisor.address.port - ports(0).supervisor.port;
   const published = { prefix: '', ports: { 6495: composeSupervisor.address.port }, address: '127.0.0.1' };
   await writeCluster(world, { ...(await loadCluster(`${hostDirectory}/compose`)).cluster, published, startedAtMs: 2 });

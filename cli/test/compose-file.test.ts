@@ -63,6 +63,6 @@ t.test('compose-file replaces only its own files, and refuses sizes beyond the l
   for (const nodesFlag of ['--nodes=1', '--nodes=4'])
     t.match(runComposeFile(nodesFlag, join(folder, 'a.yml')), { status: 0, stderr: /COMPOSE_FILE=/ });
   t.match(readFileSync(join(folder, 'a.yml'), 'utf8'), '  node-4:');
-  for (const wrong of ['--nodes=0', '--nodes=21', '--members=10', '--node-ports=80-90'])
-    t.match(runComposeFile(wrong), { status: 2, stderr: /must be/ }, wrong);
+  for (const invalidFlag of ['--nodes=0', '--nodes=21', '--members=10', '--node-ports=80-90'])
+    t.match(runComposeFile(invalidFlag), { status: 2, stderr: /must be/ }, invalidFlag);
 });

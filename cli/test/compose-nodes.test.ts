@@ -27,12 +27,12 @@ interface Service {
   readonly extends?: object;
 }
 
-const servicesOf = (text: string): Record<string, Service> =>
+const parseServices = (text: string): Record<string, Service> =>
   parse(text, { merge: true, maxAliasCount: -1 }).services;
-const services = servicesOf(composeFile({ nodes: 3 }));
+const services = parseServices(composeFile({ nodes: 3 }));
 
 t.test('only nodes that run containers get more privileges than Docker grants by default', async (t) => {
-  const { process: processNodeSettings } = servicesOf(readFileSync(join(root, 'deploy/compose/rights.yml'), 'utf8'));
+  const { process: processNodeSettings } = parseServices(readFileSync(join(root, 'deploy/compose/rights.yml'), 'utf8'));
   t.strictSame(Object.keys(processNodeSettings ?? {}), ['security_opt']);
   for (const [name, service] of Object.entries(services)) {
     const isNode = name.startsWith('node-');
@@ -55,11 +55,11 @@ t.test('only nodes that run containers get more privileges than Docker grants by
 });
 
 t.test("each container in a machine's network watches that machine", async (t) => {
-  const sharing = Object.entries(services).filter(([, service]) =>
+  const sharedNetworkServices = Object.entries(services).filter(([, service]) =>
     service.network_mode?.startsWith('service:'),
   );
-  t.ok(sharing.length > 6);
-  for (const [name, { network_mode: mode = '', entrypoint = [] }] of sharing) {
+  t.ok(sharedNetworkServices.length > 6);
+  for (const [name, { network_mode: mode = '', entrypoint = [] }] of sharedNetworkServices) {
     const [, lockPath] = services[mode.replace('service:', '')]?.entrypoint ?? [];
     t.strictSame(entrypoint.slice(0, 2), ['deploy/compose/on-machine.sh', lockPath], name);
   }

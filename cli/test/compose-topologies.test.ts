@@ -20,7 +20,7 @@ import t, { type Test } from 'tap';
 import { parse } from 'yaml';
 import { buildComponentServices } from '../src/features/compose/compose-components.js';
 import { envTextToAppend } from '../src/features/compose/compose-env.js';
-import { parseTopologyServices, topologyFile } from '../src/features/compose/topology-file.js';
+import { parseTopologyServices, generateTopologyFile } from '../src/features/compose/topology-file.js';
 import { createDockerSteps } from '../src/features/reconfigure/docker-steps.js';
 
 /*
@@ -76,7 +76,7 @@ t.test('no change alters a service that stays, so Compose recreates none', async
 
 t.test('the topology file adds services, and keeps removed ones for Docker to delete', async (t) => {
   const grownCluster = applyChanges(defaultCluster, addChange('kubelet', { cpu: '1' }), addChange('etcd-raft'));
-  const grownFileText = topologyFile(baseTopology, grownCluster, parseTopologyServices(baseTopology, ''));
+  const grownFileText = generateTopologyFile(baseTopology, grownCluster, parseTopologyServices(baseTopology, ''));
   const { services, volumes } = parseCompose(grownFileText);
   t.strictSame(Object.keys(services), [
     'set-up',
@@ -90,8 +90,8 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
   t.ok(services.supervisor.volumes.includes('pki-node-3:/identities/node-3'));
   t.hasProps(volumes, ['node-3', 'pki-node-3', 'etcd-raft-3']);
 
-  const shrunk = applyChanges(grownCluster, removeChange('node-1'), removeChange('etcd-raft-3'), addChange('kubelet', { cpu: '2' }));
-  const shrunkServices = parseCompose(topologyFile(baseTopology, shrunk, parseTopologyServices(baseTopology, grownFileText))).services;
+  const shrunkCluster = applyChanges(grownCluster, removeChange('node-1'), removeChange('etcd-raft-3'), addChange('kubelet', { cpu: '2' }));
+  const shrunkServices = parseCompose(generateTopologyFile(baseTopology, shrunkCluster, parseTopologyServices(baseTopology, grownFileText))).services;
   t.match(shrunkServices['etcd-raft-3'], { profiles: ['removed'], image: String });
   t.strictSame(shrunkServices.supervisor, services.supervisor, 'the supervisor service is unchanged');
   t.ok(shrunkServices['node-1'].command.includes('--node-cpu=2'), 'a re-added node has its new size');
@@ -100,7 +100,7 @@ t.test('the topology file adds services, and keeps removed ones for Docker to de
 t.test('a custom program is mounted, even if its service is in the compose file', async (t) => {
   const program = { path: 'bin/kube-scheduler', args: ['$(KUBECONFIG)'] };
   const cluster = applyChanges(defaultCluster, removeChange('scheduler-1'), addChange('scheduler', { program }));
-  const { command, volumes } = parseCompose(topologyFile(baseTopology, cluster, parseTopologyServices(baseTopology, '')))
+  const { command, volumes } = parseCompose(generateTopologyFile(baseTopology, cluster, parseTopologyServices(baseTopology, '')))
     .services['scheduler-1'];
   t.ok(volumes.includes('./bin/kube-scheduler:/program/kube-scheduler:ro'));
   t.ok(command.includes('--program=/program/kube-scheduler'));
@@ -163,25 +163,25 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
     spawn(script, ['etcd-raft-1', 'touch', `${dataFolder}/started`], {
       env: { PATH: process.env.PATH, KUBELAB_KEYS_DIRECTORY: keysFolder, KUBELAB_DATA_DIRECTORY: dataFolder },
     });
-  const startsOnlyAfter = async (release: () => Promise<void>) => {
+  const assertStartsOnlyAfter = async (release: () => Promise<void>) => {
     const child = runAdmitScript();
     t.match(String(await once(child.stderr, 'data')), 'etcd-raft-1 is waiting');
     await Promise.all([once(child, 'exit'), release()]);
     t.strictSame(readdirSync(dataFolder), ['.erased', 'started'], 'the member starts without data');
   };
-  const small = { ...defaultCluster, nodes: 1, members: 1, dataDirectory: folder };
-  await writeCluster(world, small);
-  await driver.apply(beginChange(small, addChange('etcd-raft')).cluster);
+  const smallCluster = { ...defaultCluster, nodes: 1, members: 1, dataDirectory: folder };
+  await writeCluster(world, smallCluster);
+  await driver.apply(beginChange(smallCluster, addChange('etcd-raft')).cluster);
   t.match(readFileSync(`${keysFolder}/etcd-raft-1.peers.json`, 'utf8'), 'etcd-raft-0:2380');
-  await startsOnlyAfter(() => driver.start('etcd-raft-1'));
+  await assertStartsOnlyAfter(() => driver.start('etcd-raft-1'));
   writeFileSync(`${dataFolder}/wal`, 'new');
   await once(runAdmitScript(), 'exit');
   t.ok(existsSync(`${dataFolder}/wal`), 'a restart erases nothing');
 
   await driver.stop('etcd-raft-1');
   await driver.erase('etcd-raft-1');
-  await startsOnlyAfter(() => driver.start('etcd-raft-1'));
-  await driver.apply(applyChanges(small, addChange('etcd-raft'), removeChange('etcd-raft-0')));
+  await assertStartsOnlyAfter(() => driver.start('etcd-raft-1'));
+  await driver.apply(applyChanges(smallCluster, addChange('etcd-raft'), removeChange('etcd-raft-0')));
   t.strictSame(readdirSync(`${identities}/etcd-raft-0`), [], 'a removed member loses its keys');
   t.notOk(existsSync(`${keysFolder}/erase`));
   t.strictSame((await chooseInstances({ world, env: {} }, folder, baseTopology)).numbers, { 'etcd-raft': [1] });
@@ -189,7 +189,7 @@ t.test('the supervisor delays and erases a joining etcd member, and set-up keeps
 
 t.test('new volumes start with the last topology; a file cannot change existing members', async (t) => {
   const stateFolder = t.testdir({ old: {} });
-  const text = topologyFile(
+  const text = generateTopologyFile(
     baseTopology,
     applyChanges(defaultCluster, addChange('etcd-raft'), removeChange('etcd-raft-0')),
     parseTopologyServices(baseTopology, ''),

@@ -59,7 +59,7 @@ async function findFreePort(): Promise<number> {
   return found > 65_535 - holdPortOffset ? found - holdPortOffset : found;
 }
 
-async function specOf(name: string, kind: ComponentKind): Promise<ComponentSpec> {
+async function makeSpec(name: string, kind: ComponentKind): Promise<ComponentSpec> {
   const listen = local(await findFreePort());
   const entry = fileURLToPath(new URL('../../../packages/component/dist/test/tiny-main.js', import.meta.url));
   const args = [
@@ -83,7 +83,7 @@ const makeCertRequest = (name: string) => ({
 await ensurePki(world, pki, ['admin', 'node-1', 'kube-proxy-1'].map(makeCertRequest));
 await reissueCertificate(world, pki, makeCertRequest('node-1.expired'), { expired: true });
 const tls = await readOperatorTls(world, pki);
-const specs = [await specOf('node-1', 'kubelet'), await specOf('kube-proxy-1', 'kube-proxy')];
+const specs = [await makeSpec('node-1', 'kubelet'), await makeSpec('kube-proxy-1', 'kube-proxy')];
 const processHost = {
   world: realWorld,
   log: context.telemetry.log,
@@ -140,17 +140,17 @@ t.test('the supervisor records its start, which resolves the incident for its ex
 });
 
 t.test('the supervisor waits until all components are ready, and names the missing ones', async (t) => {
-  const [reportSlowStart, stuck] = [createSlowStartReporter(), await client.status()];
-  t.strictSame(reportSlowStart(stuck), ['kubelab is still starting; waiting for node-1, kube-proxy-1']);
-  t.strictSame(reportSlowStart(stuck, 'overloaded'), [
+  const [reportSlowStart, notReadyStatus] = [createSlowStartReporter(), await client.status()];
+  t.strictSame(reportSlowStart(notReadyStatus), ['kubelab is still starting; waiting for node-1, kube-proxy-1']);
+  t.strictSame(reportSlowStart(notReadyStatus, 'overloaded'), [
     'kubelab is starting slowly: overloaded. Waiting for node-1, kube-proxy-1',
   ]);
-  const lines = reportSlowStart(stuck);
-  t.strictSame(reportSlowStart(stuck), []);
+  const lines = reportSlowStart(notReadyStatus);
+  t.strictSame(reportSlowStart(notReadyStatus), []);
   t.match(lines[0], /still waiting for: node-1 \(stopped\), kube-proxy-1 \(stopped\)$/);
   t.equal(lines.at(-1), 'Check the logs first: docker compose logs node-1');
   t.match(containerFindings({ runtime: 'namespace' }, await client.status()), [{ ok: false }, { ok: false }]);
-  await Promise.all([supervisor.untilReady(), ...[...fakeContainers.values()].map((managedProcess) => managedProcess.start())]);
+  await Promise.all([supervisor.waitUntilReady(), ...[...fakeContainers.values()].map((managedProcess) => managedProcess.start())]);
   const status = await client.status();
   t.match(status, { ready: true, components: [{ state: 'running', role: 'standing', restarts: 0 }] });
   t.match(containerFindings({ runtime: 'namespace' }, status), [{ ok: true }, { ok: true }]);
@@ -164,7 +164,7 @@ t.test('a kill counts as a restart, and the next action waits for the new proces
   t.strictSame(await sendControl('pause', 'node-1'), ['node-1 running']);
   t.match(await statusOf('node-1'), { state: 'paused', needsDocker: undefined });
   t.strictSame(await sendControl('resume', 'node-1'), ['node-1 paused']);
-  await supervisor.untilReady();
+  await supervisor.waitUntilReady();
   const statusAfter = await statusOf('node-1');
   t.match(statusAfter, { state: 'running', restarts: 1 });
   t.not(statusAfter?.startTime, statusBefore?.startTime);
@@ -178,7 +178,7 @@ t.test('`kubelab stop` leaves pods running, and --whole-node stops them even aft
   t.strictSame(await sendControl('kill', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 running']);
   while (!podsStopped()) await world.timers.sleep(10);
   t.strictSame(await sendControl('start', 'node-1', true), ['node-1 stopped', 'kube-proxy-1 stopped']);
-  await supervisor.untilReady();
+  await supervisor.waitUntilReady();
   t.match(
     (await client.status()).components,
     [{ restarts: 1 }, { restarts: 0 }],
@@ -191,7 +191,7 @@ t.test('an expired certificate is shown, and `kubelab renew` replaces it', async
   t.match(await statusOf('node-1'), { state: 'unresponsive', certificateExpired: /^\d{4}-\d\d-\d\dT/ });
   await t.rejects(sendControl('kill', 'node-1'), /run 'kubelab renew node-1'/);
   await sendControl('renew', 'node-1');
-  await supervisor.untilReady();
+  await supervisor.waitUntilReady();
   t.strictSame(reissuedNames, ['node-1']);
 });
 

@@ -17,19 +17,19 @@ const runKubelab = async (...args: readonly string[]) =>
   (await promisify(execFile)(process.execPath, [cliPath, '--data', pathTo('state'), ...args])).stdout;
 
 t.test('files from the container belong to the owner of the checkout', async (t) => {
-  const sample = pathTo('docker-compose.yml');
+  const checkoutFile = pathTo('docker-compose.yml');
   // Only root can change a file's owner. For other users, all files already have the same owner.
-  if (process.getuid?.() === 0) chownSync(sample, 12_345, 12_346);
+  if (process.getuid?.() === 0) chownSync(checkoutFile, 12_345, 12_346);
   const flags = [
     '--kubeconfig',
     pathTo('out/kubeconfig'),
     '--owner-of',
-    sample,
+    checkoutFile,
     '--identities',
     pathTo('identities'),
   ];
   await runKubelab('set-up-containers', '--net', '172.30.64', '--port', '6443', ...flags);
-  const { uid, gid } = statSync(sample);
+  const { uid, gid } = statSync(checkoutFile);
   for (const path of ['out', 'out/kubeconfig']) t.match(statSync(pathTo(path)), { uid, gid }, path);
   t.equal(statSync(pathTo('out/kubeconfig')).mode & 0o777, 0o600, 'only the owner can read the kubeconfig');
   t.strictSame(readdirSync(pathTo('identities/scheduler-0')).sort(), [

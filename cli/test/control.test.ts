@@ -28,12 +28,12 @@ t.test('control commands report when they have no effect, or else print how to u
   t.equal(noOpMessage('start', { name: 'node-1', before: 'running' }), alreadyRunningMessage);
   t.match(noOpMessage('start', { name: 'node-1', before: 'paused' }), /'kubelab resume node-1'/);
   t.match(noOpMessage('resume', { name: 'node-1', before: 'stopped' }), /'kubelab start node-1'/);
-  const undo = (action: 'kill' | 'pause' | 'start', wholeNode = false) =>
+  const undoHintFor = (action: 'kill' | 'pause' | 'start', wholeNode = false) =>
     undoHint({ action, name: 'node-1', wholeNode }, wholeNode ? ['node-1', 'kube-proxy-1'] : ['node-1']);
-  t.equal(undo('pause'), "to undo: 'kubelab resume node-1'");
-  t.equal(undo('kill', true), "to undo: 'kubelab start node-1 --whole-node'");
-  t.equal(undo('kill'), undefined, 'the supervisor restarts a killed component');
-  t.equal(undo('start'), undefined);
+  t.equal(undoHintFor('pause'), "to undo: 'kubelab resume node-1'");
+  t.equal(undoHintFor('kill', true), "to undo: 'kubelab start node-1 --whole-node'");
+  t.equal(undoHintFor('kill'), undefined, 'the supervisor restarts a killed component');
+  t.equal(undoHintFor('start'), undefined);
 });
 
 /**
@@ -73,9 +73,9 @@ t.test('writes during a kill are counted; a write without a response is retried'
   const probe = new WriteProbe(storeWithOutage(world, 300, 600) as Store, world);
   await probe.start();
   await simulation.run({ untilMs: 1_000 });
-  const stopping = probe.stop();
+  const pendingStop = probe.stop();
   await simulation.run({ untilMs: 1_100 });
-  const writes = await stopping;
+  const writes = await pendingStop;
   t.match(writes, { failedCount: 0, retriedCount: 1, hasLostWrite: false });
   t.ok(writes.count > 20);
   t.match(
@@ -102,9 +102,9 @@ t.test('a kill can be reported while etcd has no quorum', async (t) => {
   t.equal(await probe.start(), true);
   await simulation.run({ untilMs: 500 });
   isDown = true;
-  const stopping = probe.stop();
+  const pendingStop = probe.stop();
   await simulation.run({ untilMs: 1_000 });
-  const writes = await stopping;
+  const writes = await pendingStop;
   t.equal(writes.hasLostWrite, undefined);
   t.match(describeWrites(writes), /etcd is not responding now/);
 });

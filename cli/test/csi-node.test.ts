@@ -31,13 +31,13 @@ import t from 'tap';
 const claimKind = knownKind('', 'v1', 'PersistentVolumeClaim');
 const volumeKind = knownKind('', 'v1', 'PersistentVolume');
 const volumeId = { driver: 'disk.example', volumeHandle: 'x' };
-const storage = 'storage.k8s.io/v1';
+const storageApiVersion = 'storage.k8s.io/v1';
 
 class TestNode extends SimulatedCluster {
   readonly calls: { readonly name: string; readonly request: unknown }[] = [];
   readonly sockets = new Map([['/reg.sock', 'first']]);
   /** The keys of the pods for which the volume manager requested a sync. */
-  readonly woken: string[] = [];
+  readonly syncRequests: string[] = [];
   readonly plugin: { -readonly [Name in keyof NodePlugin]: NodePlugin[Name] } = {
     getInfo: () => ({
       type: 'CSIPlugin',
@@ -75,7 +75,7 @@ class TestNode extends SimulatedCluster {
     await node.waitUntil('the apiserver is ready', () => node.apiserver.ready());
     await node.addNode('node-1');
     await node.create(csiDriverKind, {
-      apiVersion: storage,
+      apiVersion: storageApiVersion,
       kind: 'CSIDriver',
       metadata: { name: volumeId.driver },
       spec,
@@ -121,16 +121,16 @@ class TestNode extends SimulatedCluster {
         }),
       },
       startDriver: async () => false,
-      wake: (key) => this.woken.push(key),
+      enqueuePod: (key) => this.syncRequests.push(key),
     });
     await this.runUntilDone(() => this.manager.start());
     await this.advance(1_000);
   }
 
-  createPod(name: string, source: object): Promise<Pod> {
+  createPod(name: string, volumeSource: object): Promise<Pod> {
     const spec = {
       nodeName: 'node-1',
-      volumes: [{ name: 'data', ...source }],
+      volumes: [{ name: 'data', ...volumeSource }],
       containers: [{ name: 'main', image: 'i' }],
     };
     return this.create<Pod>(podKind, {
@@ -141,14 +141,14 @@ class TestNode extends SimulatedCluster {
     });
   }
 
-  async setUp(pod: Pod): Promise<string> {
+  async setUpVolume(pod: Pod): Promise<string> {
     const volume = pod.spec?.volumes?.[0] ?? { name: '' };
     const readBoundVolume = async () => ({
       claim: await this.get<PersistentVolumeClaim>(claimKind, 'c'),
       volume: await this.get<PersistentVolume>(volumeKind, 'v'),
     });
-    const token = async () => `head.${Buffer.from('{"exp":60}').toString('base64url')}.signature`;
-    const request = { pod, volume, token, ...(volume.csi === undefined ? { binding: await readBoundVolume() } : {}) };
+    const requestToken = async () => `head.${Buffer.from('{"exp":60}').toString('base64url')}.signature`;
+    const request = { pod, volume, requestToken, ...(volume.csi === undefined ? { binding: await readBoundVolume() } : {}) };
     return this.runUntilDone(() => this.manager.setUp(request));
   }
 
@@ -158,7 +158,7 @@ class TestNode extends SimulatedCluster {
   }
 
   /** Returns the names of the calls since this method last ran. */
-  taken(): string[] {
+  takeCallNames(): string[] {
     return this.calls.splice(0).map(({ name }) => name);
   }
 
@@ -197,7 +197,7 @@ async function attachVolume(node: TestNode): Promise<void> {
   const name = attachmentName(volumeId, 'node-1');
   const spec = { attacher: volumeId.driver, nodeName: 'node-1', source: { persistentVolumeName: 'v' } };
   await node.create(volumeAttachmentKind, {
-    apiVersion: storage,
+    apiVersion: storageApiVersion,
     kind: 'VolumeAttachment',
     metadata: { name },
     spec,
@@ -246,10 +246,10 @@ t.test(
     await createBoundPvc(node);
     const podA = await node.createPod('a', { persistentVolumeClaim: { claimName: 'c' } });
     const podB = await node.createPod('b', { persistentVolumeClaim: { claimName: 'c', readOnly: true } });
-    await t.rejects(node.setUp(podA), /not attached yet/);
+    await t.rejects(node.setUpVolume(podA), /not attached yet/);
     await attachVolume(node);
-    t.strictSame([node.woken.splice(0), node.taken()], [['default/a'], ['notify']]);
-    await node.setUp(podA);
+    t.strictSame([node.syncRequests.splice(0), node.takeCallNames()], [['default/a'], ['notify']]);
+    await node.setUpVolume(podA);
     const commonRequest = {
       volumeId: 'x',
       publishContext: { lun: '7' },
@@ -267,19 +267,19 @@ t.test(
       },
     ]);
     t.strictSame(await node.volumesInUse(), [uniqueVolumeName(volumeId)]);
-    await node.setUp(podB);
+    await node.setUpVolume(podB);
     t.match(node.calls.splice(0).at(-1), { request: { readonly: true } });
 
     await node.patch(volumeKind, 'v', { spec: { capacity: { storage: '2Gi' } } });
-    for (const pod of [podA, podA, podB]) await node.setUp(pod);
-    t.strictSame(node.taken(), ['expand']);
+    for (const pod of [podA, podA, podB]) await node.setUpVolume(pod);
+    t.strictSame(node.takeCallNames(), ['expand']);
     t.match(await node.get(claimKind, 'c'), { status: { capacity: { storage: '2Gi' } } });
 
     await node.restartKubelet();
-    t.strictSame(node.woken.sort(), ['default/a', 'default/b']);
+    t.strictSame(node.syncRequests.sort(), ['default/a', 'default/b']);
     await node.runUntilDone(() => node.manager.tearDown('default/a'));
     await node.runUntilDone(() => node.manager.tearDown('default/b', podB.metadata.uid));
-    t.strictSame(node.taken(), ['notify', 'unpublish']);
+    t.strictSame(node.takeCallNames(), ['notify', 'unpublish']);
     const { nodeUnstageVolume } = node.plugin;
     node.plugin.nodeUnstageVolume = () => Promise.reject(new GrpcError(13, 'busy'));
     await node.restartKubelet();
@@ -290,9 +290,9 @@ t.test(
     t.strictSame(await node.volumesInUse(), [uniqueVolumeName(volumeId)]);
     Object.assign(node.plugin, { nodeUnstageVolume });
     await node.restartKubelet();
-    node.taken();
+    node.takeCallNames();
     await node.runUntilDone(() => node.manager.tearDown('default/b'));
-    t.strictSame([node.taken(), await node.volumesInUse(), node.errors], [['unpublish', 'unstage'], undefined, []]);
+    t.strictSame([node.takeCallNames(), await node.volumesInUse(), node.errors], [['unpublish', 'unstage'], undefined, []]);
   },
 );
 
@@ -303,23 +303,23 @@ t.test('an inline volume needs a driver that supports ephemeral volumes, but no 
     requiresRepublish: true,
   });
   const pod = await node.createPod('a', { csi: { driver: volumeId.driver, nodePublishSecretRef: { name: 's' } } });
-  node.taken();
-  const path = await node.setUp(pod);
+  node.takeCallNames();
+  const path = await node.setUpVolume(pod);
   const volumeContext = {
     'csi.storage.k8s.io/serviceAccount.tokens': /^{"vault":{"token":"head.*1970-01-01T00:01:00Z/,
   };
   t.match(node.calls, [
     { name: 'publish', request: { targetPath: path, secrets: { key: 'word' }, volumeContext } },
   ]);
-  await node.setUp(pod);
-  t.strictSame([node.taken(), await node.volumesInUse()], [['publish', 'publish'], undefined]);
+  await node.setUpVolume(pod);
+  t.strictSame([node.takeCallNames(), await node.volumesInUse()], [['publish', 'publish'], undefined]);
   await node.runUntilDone(() => node.world.disk.writeFileAtomic(`${path}/file`, ''));
   await t.rejects(
     node.runUntilDone(() => node.manager.tearDown('default/a')),
     /may still be mounted/,
   );
   await t.rejects(
-    node.setUp(await node.createPod('b', { csi: { driver: 'other.example' } })),
+    node.setUpVolume(await node.createPod('b', { csi: { driver: 'other.example' } })),
     /MountVolume.SetUp failed for volume "data" : .*"Ephemeral" not supported by driver other.example/,
   );
 });

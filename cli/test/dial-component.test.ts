@@ -14,13 +14,13 @@ t.test('a request succeeds although its component sends nothing for 8 s', async 
     const world = simulation.world(name);
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
-  const server = createContext(listen.host);
+  const serverContext = createContext(listen.host);
   const list = () => {
-    server.links.set('cli', { delayMs: 8_000 });
+    serverContext.links.set('cli', { delayMs: 8_000 });
     return message;
   };
   const sendRequest = async () => {
-    await serveWire(server, { address: listen, tls, services: [{ unary: { list } }] });
+    await serveWire(serverContext, { address: listen, tls, services: [{ unary: { list } }] });
     const client = dialComponent(createContext('cli'), { name: listen.host, listen }, tls);
     const { head } = await client.request('list', message).finally(() => client.close());
     return { head, isLate: simulation.nowMs >= 8_000 };

@@ -43,7 +43,7 @@ export async function findFreePort(): Promise<number> {
   return port;
 }
 
-async function send(url: string, options: RequestOptions, body?: object): Promise<ApiResult> {
+async function sendRequest(url: string, options: RequestOptions, body?: object): Promise<ApiResult> {
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     (url.startsWith('https:') ? request : plainRequest)(url, { ...options, agent: false }, resolve)
       .on('error', reject)
@@ -53,7 +53,7 @@ async function send(url: string, options: RequestOptions, body?: object): Promis
 }
 
 export function isHealthy(url: string, options: RequestOptions = {}): Promise<boolean> {
-  return send(url, options).then(
+  return sendRequest(url, options).then(
     ({ code }) => code === 200,
     () => false,
   );
@@ -63,29 +63,29 @@ export function isHealthy(url: string, options: RequestOptions = {}): Promise<bo
  * Writes the certificate files that envtest would, with separate CAs for the server, its clients and tokens.
  */
 async function writeCertificates(directory: string) {
-  const validity = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
-  const servers = await createAuthority('servers', validity());
-  const clientCa = await createAuthority('clients', validity());
-  const signer = await createAuthority('signer', validity());
-  const server = await issueCertificate(
-    servers,
+  const newValidity = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
+  const serverCa = await createAuthority('servers', newValidity());
+  const clientCa = await createAuthority('clients', newValidity());
+  const tokenSigner = await createAuthority('signer', newValidity());
+  const serverCert = await issueCertificate(
+    serverCa,
     { commonName: 'localhost', organizations: [], hosts: ['localhost', '127.0.0.1'] },
-    validity(),
+    newValidity(),
   );
   const adminCredentials = await issueCertificate(
     clientCa,
     { commonName: 'admin', organizations: ['system:masters'], hosts: [] },
-    validity(),
+    newValidity(),
   );
   const files = {
-    'apiserver.crt': server.certPem,
-    'apiserver.key': server.keyPem,
+    'apiserver.crt': serverCert.certPem,
+    'apiserver.key': serverCert.keyPem,
     'client-ca.crt': clientCa.certPem,
-    'sa-signer.crt': signer.certPem,
-    'sa-signer.key': signer.keyPem,
+    'sa-signer.crt': tokenSigner.certPem,
+    'sa-signer.key': tokenSigner.keyPem,
   };
   for (const [name, pem] of Object.entries(files)) writeFileSync(join(directory, name), pem);
-  return { ...adminCredentials, caPem: servers.certPem };
+  return { ...adminCredentials, caPem: serverCa.certPem };
 }
 
 /**
@@ -150,7 +150,7 @@ export async function createEnvironment(assets: string) {
         token === undefined
           ? { headers, cert: adminCredentials.certPem, key: adminCredentials.keyPem }
           : { headers: { ...headers, authorization: `Bearer ${token}` } };
-      return send(`${url}${path}`, { method, ca: adminCredentials.caPem, ...identity }, body);
+      return sendRequest(`${url}${path}`, { method, ca: adminCredentials.caPem, ...identity }, body);
     },
     stop: async (): Promise<void> => {
       for (const program of programs.reverse()) await program.stop();

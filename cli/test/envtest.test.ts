@@ -189,7 +189,7 @@ t.test('flags are parsed in the same way as by the upstream kube-apiserver', asy
     '--cert_dir a  -v=4 --constructor x --api-audiences=a,b --api-audiences c --allow-privileged',
   );
   t.strictSame(
-    [flags.getString('cert-dir'), flags.wholeNumber('v', 0), flags.getList('api-audiences')],
+    [flags.getString('cert-dir'), flags.getInteger('v', 0), flags.getList('api-audiences')],
     ['a', 4, ['a', 'b', 'c']],
   );
   t.equal(flags.getBoolean('allow-privileged', false), true);

@@ -22,7 +22,7 @@ export function makeManifest(id: string, spec?: object, metadata: object = {}): 
  * A Deployment and its Service. `calls` is the address of a Service that the Deployment depends on, passed in
  * an environment variable.
  */
-export function tier(name: string, { port = 80, calls = '', service = {} } = {}): KubeObject[] {
+export function makeTier(name: string, { port = 80, calls = '', service = {} } = {}): KubeObject[] {
   const labels = { app: name };
   const containers = [{ name, image: 'kubelab/app', env: [{ name: 'UPSTREAM', value: calls }] }];
   const template = { metadata: { labels }, spec: { containers } };

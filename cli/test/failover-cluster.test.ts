@@ -5,7 +5,7 @@ import { createRealWorld } from '@kubelab/world';
 import { listOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { excludeClientNode, clientNode } from '../src/features/failover/cluster/client-node.js';
-import { strictConfig, withOverrides } from '../src/features/failover/cluster/config.js';
+import { buildStrictConfig, withOverrides } from '../src/features/failover/cluster/config.js';
 import { describeDifferences, requireStrict } from '../src/features/failover/cluster/fidelity.js';
 import { checkMachineRequirements } from '../src/features/failover/cluster/requirements.js';
 import { planStorage } from '../src/features/failover/cluster/storage-plan.js';
@@ -14,7 +14,7 @@ import { readFailoverTest } from '../src/features/failover/file/read.js';
 
 const world = createRealWorld({ host: 'test' });
 const machine = { labels: { 'kubernetes.io/os': 'linux' }, cpus: 2, memoryBytes: 2 ** 32 };
-const [hostnameKey, zone] = ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'];
+const [hostnameKey, zoneKey] = ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'];
 
 const readTest = (manifests: readonly object[], fields: object = {}) => {
   const scenario = {
@@ -26,7 +26,7 @@ const readTest = (manifests: readonly object[], fields: object = {}) => {
   };
   return readFailoverTest(world.disk, { path: '/test.yaml', text: JSON.stringify(scenario) });
 };
-const workload = (replicas: number, spec: object = {}, { kind = 'Deployment', name = 'web' } = {}) => ({
+const makeWorkload = (replicas: number, spec: object = {}, { kind = 'Deployment', name = 'web' } = {}) => ({
   apiVersion: 'apps/v1',
   kind,
   metadata: { name },
@@ -36,12 +36,12 @@ const workload = (replicas: number, spec: object = {}, { kind = 'Deployment', na
   },
 });
 const requiredRules = (rules: object) => ({ requiredDuringSchedulingIgnoredDuringExecution: rules });
-const term = (topologyKey: string, app = 'web') => ({ topologyKey, labelSelector: { matchLabels: { app } } });
+const affinityTerm = (topologyKey: string, app = 'web') => ({ topologyKey, labelSelector: { matchLabels: { app } } });
 const antiAffinity = (key: string, app?: string) => ({
-  affinity: { podAntiAffinity: requiredRules([term(key, app)]) },
+  affinity: { podAntiAffinity: requiredRules([affinityTerm(key, app)]) },
 });
-const spread = (key: string, overrides: object = {}) => ({
-  topologySpreadConstraints: [{ ...term(key), maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...overrides }],
+const spreadConstraint = (key: string, overrides: object = {}) => ({
+  topologySpreadConstraints: [{ ...affinityTerm(key), maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...overrides }],
 });
 const withNodeAffinity = (key: string, operator: string, nodeLabelValues: readonly string[] = []) => ({
   affinity: {
@@ -49,36 +49,36 @@ const withNodeAffinity = (key: string, operator: string, nodeLabelValues: readon
   },
 });
 /** Returns the planned nodes, without the last node, which is reserved for the test client. */
-const workersOf = async (...manifests: object[]) =>
-  listOf(strictConfig(await readTest(manifests), machine).nodes).slice(0, -1);
+const planWorkers = async (...manifests: object[]) =>
+  listOf(buildStrictConfig(await readTest(manifests), machine).nodes).slice(0, -1);
 
 t.test('a temporary cluster has the nodes that the placement rules need, and a spare', async (t) => {
   const cases: [string, number, ...object[]][] = [
-    ['one replica', 2, workload(1, { affinity: null, tolerations: null })],
-    ['no rules', 3, workload(10)],
-    ['StatefulSet', 6, workload(5, {}, { kind: 'StatefulSet' }), workload(2)],
-    ['anti-affinity', 4, workload(3, antiAffinity(hostnameKey))],
+    ['one replica', 2, makeWorkload(1, { affinity: null, tolerations: null })],
+    ['no rules', 3, makeWorkload(10)],
+    ['StatefulSet', 6, makeWorkload(5, {}, { kind: 'StatefulSet' }), makeWorkload(2)],
+    ['anti-affinity', 4, makeWorkload(3, antiAffinity(hostnameKey))],
     [
       'anti-affinity to another workload',
       5,
-      workload(2, antiAffinity(hostnameKey, 'db')),
-      workload(2, {}, { name: 'db' }),
+      makeWorkload(2, antiAffinity(hostnameKey, 'db')),
+      makeWorkload(2, {}, { name: 'db' }),
     ],
-    ['spread', 4, workload(6, spread(hostnameKey, { maxSkew: 2 }))],
-    ['minDomains', 5, workload(2, spread(zone, { minDomains: 5 }))],
+    ['spread', 4, makeWorkload(6, spreadConstraint(hostnameKey, { maxSkew: 2 }))],
+    ['minDomains', 5, makeWorkload(2, spreadConstraint(zoneKey, { minDomains: 5 }))],
     [
       'hostPort',
       4,
-      workload(3, { containers: [{ name: 'web', ports: [{ containerPort: 80, hostPort: 80 }] }] }),
+      makeWorkload(3, { containers: [{ name: 'web', ports: [{ containerPort: 80, hostPort: 80 }] }] }),
     ],
-    ['a named node', 4, workload(1, { nodeSelector: { [hostnameKey]: 'node-4' } })],
-    ['an impossible selector', 2, workload(3, { nodeSelector: { 'kubernetes.io/os': 'windows' } })],
-    ['the largest cluster', 19, workload(50, antiAffinity(hostnameKey))],
+    ['a named node', 4, makeWorkload(1, { nodeSelector: { [hostnameKey]: 'node-4' } })],
+    ['an impossible selector', 2, makeWorkload(3, { nodeSelector: { 'kubernetes.io/os': 'windows' } })],
+    ['the largest cluster', 19, makeWorkload(50, antiAffinity(hostnameKey))],
   ];
   for (const [name, count, ...manifests] of cases)
-    t.equal((await workersOf(...manifests)).length, count, name);
+    t.equal((await planWorkers(...manifests)).length, count, name);
   for (const nodes of [1, [{}, clientNode]])
-    t.strictSame(strictConfig(await readTest([workload(3)], { cluster: { nodes } }), machine).nodes, [
+    t.strictSame(buildStrictConfig(await readTest([makeWorkload(3)], { cluster: { nodes } }), machine).nodes, [
       {},
       clientNode,
     ]);
@@ -87,24 +87,24 @@ t.test('a temporary cluster has the nodes that the placement rules need, and a s
 t.test('nodes get the labels and the capacity that the workloads need', async (t) => {
   // Concatenates each planned node's value for the label `key`, with `-` for a node that lacks the label.
   const nodeLabelValues = async (key: string, ...manifests: object[]) =>
-    (await workersOf(...manifests)).map((node) => valueAt(node, 'labels', key) ?? '-').join('');
-  const workloadInPool = (pool: string) => workload(1, { nodeSelector: { pool } }, { name: pool });
-  t.equal(await nodeLabelValues(zone, workload(3, antiAffinity(zone))), 'abcd');
-  t.equal(await nodeLabelValues(zone, workload(2, { affinity: { podAffinity: requiredRules([term(zone)]) } })), 'aaa');
+    (await planWorkers(...manifests)).map((node) => valueAt(node, 'labels', key) ?? '-').join('');
+  const workloadInPool = (pool: string) => makeWorkload(1, { nodeSelector: { pool } }, { name: pool });
+  t.equal(await nodeLabelValues(zoneKey, makeWorkload(3, antiAffinity(zoneKey))), 'abcd');
+  t.equal(await nodeLabelValues(zoneKey, makeWorkload(2, { affinity: { podAffinity: requiredRules([affinityTerm(zoneKey)]) } })), 'aaa');
   t.equal(
-    await nodeLabelValues(zone, workload(2, { ...spread(zone), ...withNodeAffinity(zone, 'In', ['x', 'y']) })),
+    await nodeLabelValues(zoneKey, makeWorkload(2, { ...spreadConstraint(zoneKey), ...withNodeAffinity(zoneKey, 'In', ['x', 'y']) })),
     'xyxy',
   );
-  t.equal(await nodeLabelValues('pool', workloadInPool('a'), workloadInPool('b'), workload(2)), 'aabb');
-  t.equal(await nodeLabelValues('pool', workload(1, withNodeAffinity('pool', 'DoesNotExist')), workloadInPool('a')), '--aa');
-  t.equal(await nodeLabelValues('cores', workload(1, withNodeAffinity('cores', 'Gt', ['4']))), '55');
+  t.equal(await nodeLabelValues('pool', workloadInPool('a'), workloadInPool('b'), makeWorkload(2)), 'aabb');
+  t.equal(await nodeLabelValues('pool', makeWorkload(1, withNodeAffinity('pool', 'DoesNotExist')), workloadInPool('a')), '--aa');
+  t.equal(await nodeLabelValues('cores', makeWorkload(1, withNodeAffinity('cores', 'Gt', ['4']))), '55');
   const containers = [{ name: 'web', resources: { requests: { cpu: 4 }, limits: { memory: '8Gi' } } }];
-  t.strictSame((await workersOf(workload(1, { containers })))[0], { labels: {}, cpu: '8', memory: '16Gi' });
+  t.strictSame((await planWorkers(makeWorkload(1, { containers })))[0], { labels: {}, cpu: '8', memory: '16Gi' });
 });
 
 t.test("pods that tolerate every taint avoid the client's node", async (t) => {
   const affinityOf = (spec: object) =>
-    valueAt(excludeClientNode(workload(1, spec)), 'spec', 'template', 'spec', 'affinity');
+    valueAt(excludeClientNode(makeWorkload(1, spec)), 'spec', 'template', 'spec', 'affinity');
   t.match(
     JSON.stringify(affinityOf({ tolerations: [{ operator: 'Exists' }] })),
     `"${clientKey}","operator":"DoesNotExist"`,
@@ -119,45 +119,45 @@ t.test('a substitute StorageClass is planned for each class name that the manife
     metadata: { name: storageClassName || 'data' },
     spec: { storageClassName, accessModes: [mode] },
   });
-  const storageClass = (name: string, provisioner: string) => ({
+  const makeStorageClass = (name: string, provisioner: string) => ({
     apiVersion: 'storage.k8s.io/v1',
     kind: 'StorageClass',
     metadata: { name },
     provisioner,
   });
-  const existingClasses = ['standard', 'mine'].map((name) => storageClass(name, 'kubelab.dev/local'));
+  const existingClasses = ['standard', 'mine'].map((name) => makeStorageClass(name, 'kubelab.dev/local'));
   const planStorageFor = async (manifests: object[], fields?: object) =>
     planStorage(await readTest(manifests, fields), existingClasses, true);
-  const types = async (manifests: object[], fields?: object) =>
+  const classSummary = async (manifests: object[], fields?: object) =>
     (await planStorageFor(manifests, fields)).classes
       .map(({ metadata, provisioner }) => `${metadata.name}=${/disk|local/.exec(provisioner)}`)
       .join();
   t.equal(
-    await types([makePvc(), makePvc('gp3'), makePvc('standard')]),
+    await classSummary([makePvc(), makePvc('gp3'), makePvc('standard')]),
     'kubelab-test-default=disk,gp3=disk,standard=disk',
   );
   t.equal(
-    await types([storageClass('a', 'ebs.csi.aws.com'), storageClass('b', 'rancher.io/local-path')]),
+    await classSummary([makeStorageClass('a', 'ebs.csi.aws.com'), makeStorageClass('b', 'rancher.io/local-path')]),
     'a=disk,b=local',
   );
-  t.equal(await types([makePvc(''), makePvc('mine'), storageClass('a', 'kubernetes.io/no-provisioner')]), '');
-  t.equal(await types([makePvc('manual'), { ...makePvc('manual'), kind: 'PersistentVolume' }]), '');
+  t.equal(await classSummary([makePvc(''), makePvc('mine'), makeStorageClass('a', 'kubernetes.io/no-provisioner')]), '');
+  t.equal(await classSummary([makePvc('manual'), { ...makePvc('manual'), kind: 'PersistentVolume' }]), '');
   const database = {
     apiVersion: 'example.com/v1',
     kind: 'Database',
     metadata: { name: 'db' },
     spec: { storage: { storageClass: 'ssd' } },
   };
-  t.equal(await types([database]), 'ssd=disk,kubelab-test-default=disk');
+  t.equal(await classSummary([database]), 'ssd=disk,kubelab-test-default=disk');
   t.equal(
-    await types([makePvc(), makePvc('gp3')], { storage: { default: 'local', classes: { gp3: 'local' } } }),
+    await classSummary([makePvc(), makePvc('gp3')], { storage: { default: 'local', classes: { gp3: 'local' } } }),
     'gp3=local,kubelab-test-default=local',
   );
   t.strictSame((await planStorageFor([makePvc('efs', 'ReadWriteMany')])).classes[0]?.parameters, { shared: 'true' });
   t.strictSame(await planStorageFor([makePvc(), makePvc('gp3'), makePvc('standard')], { strict: false }), {
     classes: [],
     missingClasses: ['gp3'],
-    shared: [],
+    sharedClasses: [],
   });
 });
 

@@ -3,14 +3,14 @@
 // 71.
 
 import t from 'tap';
-import { diagnoseFixture, failsBetween, makePod, type Scene, webEvents, workload } from './failover-evidence.js';
+import { diagnoseFixture, failsBetween, makePod, type FailureFixture, webEvents, makeWorkload } from './failover-evidence.js';
 
 const rolloutFailure = { fault: 'rolling-restart', rule: 'no-errors', targetPods: ['web-a', 'web-b'] } as const;
 const freezeFailure = { fault: 'freeze', rule: 'recovers' } as const;
-const stopsAt = (seconds: number, code = 0) =>
+const terminationHistory = (seconds: number, code = 0) =>
   `0 ready, 10 ready terminating, ${seconds} terminating exit=${code}`;
 const rolloutPods = (seconds: number, code = 0) => [
-  makePod('web-a', stopsAt(seconds, code)),
+  makePod('web-a', terminationHistory(seconds, code)),
   makePod('web-b'),
   makePod('web-c', '10.01 ready'),
 ];
@@ -22,12 +22,12 @@ const socketSample = (timeMs: number, ...ports: number[]) => ({
 });
 const bothWebPods = (history: string) => [makePod('web-a', history), makePod('web-b', history)];
 const livenessProbe = { httpGet: { path: '/live', port: 8080 } };
-const unready = '0 ready, 16, 71 ready';
+const unreadyDuringFault = '0 ready, 16, 71 ready';
 const frozenBackend = {
   ...freezeFailure,
   targetPods: ['api-c'],
-  workloads: [workload('web'), workload('api', {}, { replicas: 1 })],
-  pods: [...bothWebPods(unready), makePod('api-c', unready)],
+  workloads: [makeWorkload('web'), makeWorkload('api', {}, { replicas: 1 })],
+  pods: [...bothWebPods(unreadyDuringFault), makePod('api-c', unreadyDuringFault)],
   events: webEvents(12, 'Unhealthy', 'Readiness probe failed: HTTP probe failed with statuscode: 503'),
 };
 const livenessKills = [
@@ -39,12 +39,12 @@ const crashLog = {
   run: 'previous',
   lines: ['1970-01-01T00:00:12Z FATAL: stale lock file'],
 } as const;
-const crashLoop: Scene = {
+const crashLoop: FailureFixture = {
   fault: 'crash',
   rule: 'stays-up',
   pods: [makePod('web-a', '0 ready, 10.5 exit=137, 12 restarts=1 exit=1', { logs: [crashLog] }), makePod('web-b')],
 };
-const losesWritesFrom = (from: number): Scene => {
+const losesWritesFrom = (from: number): FailureFixture => {
   const survivingValues = Array.from({ length: 999 }, (_, tick) => tick / 10).filter(
     (value) => value < from || value > 10,
   );
@@ -59,12 +59,12 @@ const losesWritesFrom = (from: number): Scene => {
  * Each case has the expected cause ids and the evidence. A trailing `?` marks a cause that is reported as
  * likely or unknown, rather than as observed.
  */
-const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
+const cases: readonly (readonly [causes: string, scene: FailureFixture])[] = [
   [
     'no-shutdown-delay',
     {
       ...rolloutFailure,
-      workloads: [workload('web', { lifecycle: {} })],
+      workloads: [makeWorkload('web', { lifecycle: {} })],
       pods: rolloutPods(10.3),
       client: failsBetween(10, 11),
     },
@@ -77,7 +77,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     'grace-period-too-short',
     {
       ...rolloutFailure,
-      workloads: [workload('web', {}, { spec: { containers: [], terminationGracePeriodSeconds: 3 } })],
+      workloads: [makeWorkload('web', {}, { spec: { containers: [], terminationGracePeriodSeconds: 3 } })],
       pods: rolloutPods(15.3, 137),
       client: failsBetween(14.9, 15.1, 'ms=6000 ECONNRESET'),
     },
@@ -86,8 +86,8 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     'no-shutdown-delay?',
     {
       ...rolloutFailure,
-      workloads: [workload('web', {}, { spec: { containers: [{ name: 'proxy' }] } })],
-      pods: [makePod('web-a', stopsAt(15.3)), makePod('web-b')],
+      workloads: [makeWorkload('web', {}, { spec: { containers: [{ name: 'proxy' }] } })],
+      pods: [makePod('web-a', terminationHistory(15.3)), makePod('web-b')],
       client: failsBetween(10.1, 11, 'status 503'),
     },
   ],
@@ -103,7 +103,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     'no-readiness-probe',
     {
       ...rolloutFailure,
-      workloads: [workload('web', { readinessProbe: undefined })],
+      workloads: [makeWorkload('web', { readinessProbe: undefined })],
       pods: [
         makePod('web-a'),
         makePod('web-c', '11 ready', { sockets: [socketSample(11_500), socketSample(15_500, 8080)] }),
@@ -115,7 +115,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     'no-readiness-probe',
     {
       ...freezeFailure,
-      workloads: [workload('web', { readinessProbe: undefined })],
+      workloads: [makeWorkload('web', { readinessProbe: undefined })],
       client: failsBetween(10, 70, 'timeout', 2),
     },
   ],
@@ -123,7 +123,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     'probe-misses-hang',
     {
       ...freezeFailure,
-      workloads: [workload('web', { readinessProbe: { tcpSocket: { port: 8080 } } })],
+      workloads: [makeWorkload('web', { readinessProbe: { tcpSocket: { port: 8080 } } })],
       client: failsBetween(10, 70, 'timeout', 2),
     },
   ],
@@ -131,7 +131,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     'probe-too-slow',
     {
       ...freezeFailure,
-      workloads: [workload('web', { readinessProbe: { ...livenessProbe, periodSeconds: 60 } })],
+      workloads: [makeWorkload('web', { readinessProbe: { ...livenessProbe, periodSeconds: 60 } })],
       client: failsBetween(10, 70, 'timeout', 2),
     },
   ],
@@ -139,8 +139,8 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     'rollout-stops-all',
     {
       ...rolloutFailure,
-      workloads: [workload('web', {}, { strategy: { type: 'Recreate' } })],
-      pods: [...bothWebPods(stopsAt(15.3)), makePod('web-c', '16, 20 ready')],
+      workloads: [makeWorkload('web', {}, { strategy: { type: 'Recreate' } })],
+      pods: [...bothWebPods(terminationHistory(15.3)), makePod('web-c', '16, 20 ready')],
       client: failsBetween(15, 21),
     },
   ],
@@ -182,7 +182,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       fault: 'api-outage',
       rule: 'no-errors',
       targetPods: [],
-      workloads: [workload('web', { livenessProbe })],
+      workloads: [makeWorkload('web', { livenessProbe })],
       pods: bothWebPods('0 ready, 72 ready restarts=1'),
       events: livenessKills.map((event) => ({ ...event, timeMs: 75_000 })),
       client: failsBetween(40, 44),
@@ -192,8 +192,8 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     'liveness-checks-dependency',
     {
       ...frozenBackend,
-      workloads: [workload('web', { livenessProbe }), workload('api', {}, { replicas: 1 })],
-      pods: [...bothWebPods('0 ready, 35 restarts=1, 71 ready restarts=2'), makePod('api-c', unready)],
+      workloads: [makeWorkload('web', { livenessProbe }), makeWorkload('api', {}, { replicas: 1 })],
+      pods: [...bothWebPods('0 ready, 35 restarts=1, 71 ready restarts=2'), makePod('api-c', unreadyDuringFault)],
       events: livenessKills,
       client: failsBetween(35, 72),
     },
@@ -206,7 +206,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
       fault: 'api-outage',
       rule: 'no-errors',
       targetPods: [],
-      workloads: [workload('web', { livenessProbe })],
+      workloads: [makeWorkload('web', { livenessProbe })],
       pods: bothWebPods('0 ready, 72 ready restarts=1 exit=0'),
       client: failsBetween(40, 44),
     },
@@ -237,7 +237,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
   ],
   ['acknowledged-too-early?', losesWritesFrom(8)],
   ['data-not-replicated?', losesWritesFrom(0)],
-  ['data-not-persistent', { ...losesWritesFrom(0), workloads: [workload('web', {}, { replicas: 1 })] }],
+  ['data-not-persistent', { ...losesWritesFrom(0), workloads: [makeWorkload('web', {}, { replicas: 1 })] }],
   [
     'overload?',
     { ...rolloutFailure, pods: rolloutPods(15.3), overload: 'load 30', client: failsBetween(11, 40, 'timeout', 2) },
@@ -251,7 +251,7 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
     'unknown?',
     {
       ...rolloutFailure,
-      workloads: [workload('web', { lifecycle: {}, readinessProbe: undefined })],
+      workloads: [makeWorkload('web', { lifecycle: {}, readinessProbe: undefined })],
       pods: rolloutPods(10.3),
       client: failsBetween(50, 51),
     },
@@ -260,11 +260,11 @@ const scenes: readonly (readonly [causes: string, scene: Scene])[] = [
 ];
 
 t.test('each set of evidence is diagnosed with the expected cause', async (t) => {
-  for (const [expectedCauses, scene] of scenes) {
-    const causes = diagnoseFixture(scene).causes?.map(({ id, certainty }) =>
+  for (const [expectedCauses, failure] of cases) {
+    const causes = diagnoseFixture(failure).causes?.map(({ id, certainty }) =>
       certainty === 'observed' ? id : `${id}?`,
     );
-    t.equal(causes?.join(' '), expectedCauses, `${scene.fault}: ${expectedCauses}`);
+    t.equal(causes?.join(' '), expectedCauses, `${failure.fault}: ${expectedCauses}`);
   }
 });
 
@@ -274,18 +274,18 @@ t.test("the evidence quotes the pod's log, and says when the lost writes were ma
 });
 
 t.test('a workload that may hold state gets no suggestion to add replicas', async (t) => {
-  const stores = [
-    workload('web', { image: 'redis:7' }),
-    workload('web', {}, { kind: 'StatefulSet' }),
+  const statefulWorkloads = [
+    makeWorkload('web', { image: 'redis:7' }),
+    makeWorkload('web', {}, { kind: 'StatefulSet' }),
     ...['persistentVolumeClaim', 'hostPath', 'emptyDir'].map((type) =>
-      workload('web', {}, { mounts: [{ type, path: '/srv' }] }),
+      makeWorkload('web', {}, { mounts: [{ type, path: '/srv' }] }),
     ),
   ];
-  for (const store of stores) {
-    const pods = [makePod('web-a', unready, { owner: store })];
+  for (const statefulWorkload of statefulWorkloads) {
+    const pods = [makePod('web-a', unreadyDuringFault, { owner: statefulWorkload })];
     const { causes } = diagnoseFixture({
       ...freezeFailure,
-      workloads: [{ ...store, replicas: 1 }],
+      workloads: [{ ...statefulWorkload, replicas: 1 }],
       pods,
       client: failsBetween(10, 70),
     });

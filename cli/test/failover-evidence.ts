@@ -18,7 +18,7 @@ import type {
 } from '../src/features/failover/evidence/contract.js';
 import { faultKinds } from '../src/features/failover/run/suite.js';
 
-export interface Scene extends Partial<Evidence> {
+export interface FailureFixture extends Partial<Evidence> {
   readonly fault: SuiteFault;
   readonly rule: RuleName;
   /** The pods that the fault targets. Default: web-a. */
@@ -30,7 +30,7 @@ export interface Scene extends Partial<Evidence> {
   readonly client?: (seconds: number) => string | undefined;
 }
 
-export function workload(
+export function makeWorkload(
   name: string,
   settings: Partial<Container> = {},
   fields: Partial<WorkloadRecord> = {},
@@ -101,16 +101,16 @@ export function webEvents(seconds: number, reason: string, message: string): Eve
  * A client whose operations fail between the times `from` and `to`. If `every` is 2, only every second
  * operation fails.
  */
-export function failsBetween(from: number, to: number, text = 'ECONNREFUSED', every = 1): Scene['client'] {
+export function failsBetween(from: number, to: number, text = 'ECONNREFUSED', every = 1): FailureFixture['client'] {
   return (seconds) =>
     seconds > from && seconds <= to && Math.round(seconds * 10) % every === 0 ? `fail ${text}` : undefined;
 }
 
 function buildEvidence({
-  workloads = [workload('web')],
+  workloads = [makeWorkload('web')],
   pods = [makePod('web-a'), makePod('web-b')],
-  ...scene
-}: Scene): Evidence {
+  ...fixture
+}: FailureFixture): Evidence {
   const services = workloads.map(({ name, labels }) => ({
     key: `default/${name}`,
     selector: labels,
@@ -127,11 +127,11 @@ function buildEvidence({
     ready: pods.map(({ uid }) => uid),
   }));
   const emptyFields = { budgets: [], nodes: [], events: [], why: [], gaps: [], overload: undefined };
-  return { workloads, pods, services, endpoints, ...emptyFields, ...scene };
+  return { workloads, pods, services, endpoints, ...emptyFields, ...fixture };
 }
 
-export function diagnoseFixture(scene: Scene): CaseResult {
-  const { fault: name, rule, targetPods = ['web-a'], client } = scene;
+export function diagnoseFixture(fixture: FailureFixture): CaseResult {
+  const { fault: name, rule, targetPods = ['web-a'], client } = fixture;
   const lines = Array.from({ length: 1_000 }, (_, tick) => {
     const text = client?.(tick / 10) ?? 'ok';
     return text && `${new Date(tick * 100).toISOString()} kubelab ${text}`;
@@ -158,5 +158,5 @@ export function diagnoseFixture(scene: Scene): CaseResult {
     violations: [{ rule, text: rule }],
     figures: computeClientMetrics(log, faults, 100_000),
   };
-  return { ...result, causes: diagnose(result, lines, buildEvidence(scene)) };
+  return { ...result, causes: diagnose(result, lines, buildEvidence(fixture)) };
 }

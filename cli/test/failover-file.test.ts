@@ -29,11 +29,11 @@ t.test('a minimal file runs all suite faults, each for longer than its outage li
 });
 
 t.test('a TCP probe without an expected response comes with a warning', async (t) => {
-  const warning = async (fields: string) =>
+  const warningFor = async (fields: string) =>
     (await readTest(`${applicationYaml}client: { tcp: "db:1", ${fields} }`)).client?.warning;
   for (const fields of ['rate: 1', 'send: PING', 'response: ""'])
-    t.match(await warning(fields), /client.response/);
-  t.equal(await warning('response: PONG'), undefined);
+    t.match(await warningFor(fields), /client.response/);
+  t.equal(await warningFor('response: PONG'), undefined);
 });
 
 t.test('a mistake is reported with its line and cause', async (t) => {

@@ -14,13 +14,13 @@ import {
   findFaultDefect,
   healingNotes,
   holdDurationsMs,
-  stepFaultDefect,
+  findStepFaultDefect,
   unnoticedMisses,
   withoutPatchValues,
 } from '../src/features/failover/run/findings.js';
 
 const { disk } = createRealWorld({ host: 'test' });
-const stepsOf = async (steps: string) =>
+const parseSteps = async (steps: string) =>
   (await readScenarioFile(disk, 'test.yaml', {}, `steps: [${steps}]`)).scenario.steps;
 
 function makePod(nodeName: string, owner: string, metadata = {}): Pod {
@@ -69,16 +69,16 @@ t.test("a step's fault must not be healed immediately, and must not hit the test
     fault: parseFault({ kind: 'pause', target: 'pod/a', ...fields }),
   });
   const pods = [{ namespace: 'shop', name: 'client', uid: 'client', node: 'node-2' }];
-  t.match(stepFaultDefect({ ...makeFaultRecord(), pods }, [clientPod], 9_000), /the client itself/);
-  t.match(stepFaultDefect(makeFaultRecord({ duration: '60s' }), [], 100), /healed at once/);
-  t.equal(stepFaultDefect(makeFaultRecord({ duration: '1s' }), [], 999), undefined);
-  t.equal(stepFaultDefect(makeFaultRecord({ kind: 'kill' }), [], 0), undefined);
+  t.match(findStepFaultDefect({ ...makeFaultRecord(), pods }, [clientPod], 9_000), /the client itself/);
+  t.match(findStepFaultDefect(makeFaultRecord({ duration: '60s' }), [], 100), /healed at once/);
+  t.equal(findStepFaultDefect(makeFaultRecord({ duration: '1s' }), [], 999), undefined);
+  t.equal(findStepFaultDefect(makeFaultRecord({ kind: 'kill' }), [], 0), undefined);
   const untimedFault = '{ fault: { kind: pause, target: pod/a }, as: a }';
-  const timed = '{ fault: { kind: pause, target: pod/b, duration: 60s } }';
-  t.strictSame(holdDurationsMs(await stepsOf(`${timed}, { heal: all }`), [2_000, 5_000]), [0]);
-  t.strictSame(holdDurationsMs(await stepsOf(`${untimedFault}, { expect: ready }`), [2_000, 2_050]), [50]);
+  const timedFault = '{ fault: { kind: pause, target: pod/b, duration: 60s } }';
+  t.strictSame(holdDurationsMs(await parseSteps(`${timedFault}, { heal: all }`), [2_000, 5_000]), [0]);
+  t.strictSame(holdDurationsMs(await parseSteps(`${untimedFault}, { expect: ready }`), [2_000, 2_050]), [50]);
   t.strictSame(
-    holdDurationsMs(await stepsOf(`${untimedFault}, { sleep: 2s }, ${timed}, { heal: a }`), [0, 2_000, 3_000, 3_100]),
+    holdDurationsMs(await parseSteps(`${untimedFault}, { sleep: 2s }, ${timedFault}, { heal: a }`), [0, 2_000, 3_000, 3_100]),
     [3_000, 60_000],
   );
 });
@@ -108,7 +108,7 @@ t.test('a fault on a pod outside the manifests is valid only if it affects the c
 });
 
 t.test('credentials are redacted from reports, and long client log lines are not truncated', async (t) => {
-  const [step] = await stepsOf('{ patch: { object: secret/db, merge: { stringData: { a: hunter2 } } } }');
+  const [step] = await parseSteps('{ patch: { object: secret/db, merge: { stringData: { a: hunter2 } } } }');
   t.equal(withoutPatchValues(`line 1: ${step?.text}: denied`, step), 'line 1: patch Secret db: denied');
   const state = { waiting: { reason: 'RunContainerError', message: 'exec: "cli hunter2": not found' } };
   const containerStatuses = [{ name: 'a', image: '', imageID: '', ready: false, restartCount: 0, state }];

@@ -7,9 +7,9 @@ import type { CaseResult, Fixes, TestReport } from '../src/features/failover/con
 import { applyPatches, buildPatches, withApplicableChanges } from '../src/features/failover/fixes/patches.js';
 import { suggestFixes, tryFixes } from '../src/features/failover/fixes/trial.js';
 import { markdownReport } from '../src/features/failover/report/markdown.js';
-import { diagnoseFixture, failsBetween, makePod, workload } from './failover-evidence.js';
+import { diagnoseFixture, failsBetween, makePod, makeWorkload } from './failover-evidence.js';
 
-const web = workload('web', { readinessProbe: { tcpSocket: { port: 8080 } } });
+const web = makeWorkload('web', { readinessProbe: { tcpSocket: { port: 8080 } } });
 const deployment = {
   apiVersion: 'apps/v1',
   kind: 'Deployment',
@@ -96,9 +96,9 @@ t.test("a patch that adds a replica also raises the autoscaler's minReplicas", a
     metadata: { name: 'web' },
     spec,
   };
-  const scaled = { ...manifests, objects: [deployment, autoscaler] };
-  const causes = (failedCases[0]?.causes ?? []).map((cause) => withApplicableChanges(cause, scaled));
-  t.strictSame(applyPatches(scaled, buildPatches(causes, scaled))[1]?.spec, { ...spec, minReplicas: 2 });
+  const autoscaledManifests = { ...manifests, objects: [deployment, autoscaler] };
+  const causes = (failedCases[0]?.causes ?? []).map((cause) => withApplicableChanges(cause, autoscaledManifests));
+  t.strictSame(applyPatches(autoscaledManifests, buildPatches(causes, autoscaledManifests))[1]?.spec, { ...spec, minReplicas: 2 });
 });
 
 t.test("the application's text is escaped in Markdown", async (t) => {

@@ -18,7 +18,7 @@ import { awaitSetup } from '../src/features/failover/install/setup-wait.js';
 import { Installation } from '../src/features/failover/run/installation.js';
 import type { Session } from '../src/features/failover/session.js';
 import { withImages } from '../src/features/images/image-access.js';
-import { createHost, makeManifest, tier } from './failover-applications.js';
+import { createHost, makeManifest, makeTier } from './failover-applications.js';
 import { simulatedHost } from './simulated-host.js';
 
 type Response = readonly [code: number, body: unknown];
@@ -33,7 +33,7 @@ interface Setup {
 interface Fixture {
   readonly session: Session;
   /** The fake API's objects, by RESOURCE/NAME. Jobs complete at once, unless they have pods. */
-  readonly stored: Map<string, object>;
+  readonly storedObjects: Map<string, object>;
   readonly events: string[];
 }
 
@@ -47,21 +47,21 @@ async function inSession<T>(
 ): Promise<T> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
-  const stored = new Map<string, object>([
+  const storedObjects = new Map<string, object>([
     ['serviceaccounts/default', makeManifest('v1/ServiceAccount/default')],
     ['namespaces/default', makeManifest('v1/Namespace/default')],
   ]);
   const events: string[] = [];
   const respond = (method: string, key: string, body: string): Response => {
     if (method === 'GET' && !key.includes('/')) {
-      const items = [...stored].filter(([id]) => id.startsWith(`${key}/`)).map(([, object]) => object);
+      const items = [...storedObjects].filter(([id]) => id.startsWith(`${key}/`)).map(([, object]) => object);
       return [200, { metadata: {}, items: key === 'pods' ? pods : items }];
     }
     if (method === 'PATCH' || method === 'POST')
-      stored.set(key, { ...JSON.parse(body), status: pods.length === 0 ? { completionTime: 'now' } : {} });
-    const object = stored.get(key);
+      storedObjects.set(key, { ...JSON.parse(body), status: pods.length === 0 ? { completionTime: 'now' } : {} });
+    const object = storedObjects.get(key);
     if (object === undefined) return [404, statusErrors.notFound(podKind, key).status];
-    if (method === 'DELETE') stored.delete(key);
+    if (method === 'DELETE') storedObjects.delete(key);
     if (method !== 'GET' || key.startsWith('jobs')) events.push(`${method} ${key}`);
     return [200, object];
   };
@@ -93,15 +93,15 @@ async function inSession<T>(
     warn: (text) => events.push(text),
   };
   const [result] = await Promise.all([
-    addProbeImage().then(() => work({ session, stored, events })),
+    addProbeImage().then(() => work({ session, storedObjects, events })),
     simulation.run({ untilMs: 120_000 }),
   ]);
   return result;
 }
 
-function makeHookJob(name: string, when: string, weight: string, policy = ''): KubeObject {
+function makeHookJob(name: string, phases: string, weight: string, policy = ''): KubeObject {
   const annotations = {
-    'helm.sh/hook': when,
+    'helm.sh/hook': phases,
     'helm.sh/hook-weight': weight,
     'helm.sh/hook-delete-policy': policy,
   };
@@ -122,7 +122,7 @@ t.test('hooks complete in the order of their weights, in every installation', (t
     makeHookJob('a', 'pre-upgrade, pre-install', '10', 'hook-succeeded'),
     makeHookJob('b', 'pre-install', '9'),
   ];
-  return inSession({ manifests }, async ({ session, stored, events }) => {
+  return inSession({ manifests }, async ({ session, storedObjects, events }) => {
     const installation = new Installation(session);
     for (const round of ['first', 'second']) {
       events.length = 0;
@@ -136,7 +136,7 @@ t.test('hooks complete in the order of their weights, in every installation', (t
       ];
       t.strictSame(events, expectedEvents, round);
       t.equal(await installation.remove(), undefined);
-      t.strictSame([...stored.keys()], ['serviceaccounts/default', 'namespaces/default']);
+      t.strictSame([...storedObjects.keys()], ['serviceaccounts/default', 'namespaces/default']);
     }
   });
 });
@@ -146,19 +146,19 @@ t.test('a hook that keeps failing stops the installation, with its log', (t) => 
     manifests: [makeManifest('v1/Service/web'), makeHookJob('migrate', 'pre-install', '0')],
     pods: [makePod({ restartCount: 3, lastState: { terminated: { exitCode: 7 } } })],
   };
-  return inSession(setup, async ({ session, stored }) => {
+  return inSession(setup, async ({ session, storedObjects }) => {
     t.match(
       await new Installation(session).install().catch(messageOf),
       /^Job migrate failed: 3.*code 7\n.*no such table/,
     );
-    t.notOk(stored.has('services/web'));
+    t.notOk(storedObjects.has('services/web'));
   });
 });
 
 t.test('unpacking does not count as setup time, and an invalid image stops the wait', async (t) => {
   const waitOutcome = (reason: string, message: string) =>
     inSession(
-      { manifests: tier('web'), pods: [makePod({ state: { waiting: { reason, message } } })] },
+      { manifests: makeTier('web'), pods: [makePod({ state: { waiting: { reason, message } } })] },
       ({ session }) => {
         const { clock } = session.host.world;
         const readyAtMs = clock.nowMs() + 45_000;
@@ -182,9 +182,9 @@ t.test('the probe pod satisfies LimitRanges and PodSecurity, and the quota is ra
         ? [403, { kind: 'Status', code: 403, message: 'violates PodSecurity' }]
         : undefined,
   };
-  return inSession(setup, async ({ session, stored }) => {
+  return inSession(setup, async ({ session, storedObjects }) => {
     await new Installation(session).install();
-    t.strictSame(valueAt(stored.get('resourcequotas/a'), 'spec', 'hard'), {
+    t.strictSame(valueAt(storedObjects.get('resourcequotas/a'), 'spec', 'hard'), {
       pods: '4',
       'limits.cpu': '1300m',
       memory: '1124Mi',
@@ -193,7 +193,7 @@ t.test('the probe pod satisfies LimitRanges and PodSecurity, and the quota is ra
     const { client } = session.test;
     if (client)
       await createClientPod(session, buildClientPod(client, { namespace: 'default', node: 'a', runId: '1' }));
-    t.strictSame(valueAt(stored.get('pods'), 'spec', 'containers', 0, 'resources'), {
+    t.strictSame(valueAt(storedObjects.get('pods'), 'spec', 'containers', 0, 'resources'), {
       requests: { cpu: '50m', memory: '100Mi' },
       limits: { cpu: '300m', memory: '256Mi' },
     });

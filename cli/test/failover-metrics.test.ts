@@ -4,9 +4,9 @@
 
 import t from 'tap';
 import { summarizeOperations } from '../src/features/failover/client/evidence.js';
-import { effectiveLimits, unmetLimits } from '../src/features/failover/client/limits.js';
+import { effectiveLimits, describeUnmetLimits } from '../src/features/failover/client/limits.js';
 import { ClientLog } from '../src/features/failover/client/log.js';
-import { isHealthy, computeClientMetrics, timelineOf } from '../src/features/failover/client/metrics.js';
+import { isHealthy, computeClientMetrics, buildTimeline } from '../src/features/failover/client/metrics.js';
 import { excerptOf } from '../src/features/failover/client/output.js';
 import type { TestReport } from '../src/features/failover/contract.js';
 import { htmlReport } from '../src/features/failover/report/html.js';
@@ -20,11 +20,11 @@ const fault = { text: 'a fault', fromMs: 1_500, toMs: 6_000 };
  * Each line begins with its time in seconds. The log arrives byte by byte, with CRLF and no trailing newline.
  */
 function buildLog(...lines: string[]): ClientLog {
-  const stamped = lines.map((line) =>
+  const timestampedLines = lines.map((line) =>
     line.replace(/^\S+/, (seconds) => `${new Date(Number(seconds) * 1_000).toISOString()} kubelab`),
   );
   const log = new ClientLog();
-  for (const byte of Buffer.from(stamped.join('\r\n'))) log.append(Uint8Array.of(byte));
+  for (const byte of Buffer.from(timestampedLines.join('\r\n'))) log.append(Uint8Array.of(byte));
   log.end();
   return log;
 }
@@ -58,11 +58,11 @@ t.test('all metrics are computed for a failover that loses one write', async (t)
     errors: [{ message: 'reset', count: 2 }],
   });
   t.strictSame(
-    unmetLimits(metrics, { outage: 5_000, errorRate: 0.5, latency: 40, recovery: 5_500, lostWrites: 1 }),
+    describeUnmetLimits(metrics, { outage: 5_000, errorRate: 0.5, latency: 40, recovery: 5_500, lostWrites: 1 }),
     [],
   );
   t.equal(
-    unmetLimits(metrics, effectiveLimits(metrics, { outage: 4_999, errorRate: 0.4, latency: 39, recovery: 5_499 }))
+    describeUnmetLimits(metrics, effectiveLimits(metrics, { outage: 4_999, errorRate: 0.4, latency: 39, recovery: 5_499 }))
       .length,
     5,
   );
@@ -71,7 +71,7 @@ t.test('all metrics are computed for a failover that loses one write', async (t)
 t.test('a client that hangs has an outage until the end, and meets no limit', async (t) => {
   const metrics = computeClientMetrics(buildLog('1 ok'), [fault], 61_000);
   t.equal(metrics.outageMs, 60_000);
-  t.equal(unmetLimits(metrics, { errorRate: 1, latency: 1e9, recovery: 1e9, lostWrites: 9 }).length, 4);
+  t.equal(describeUnmetLimits(metrics, { errorRate: 1, latency: 1e9, recovery: 1e9, lostWrites: 9 }).length, 4);
 });
 
 t.test('recovery time is measured separately for each fault', async (t) => {
@@ -200,7 +200,7 @@ t.test("the client's output is escaped in HTML and XML", async (t) => {
     rerun: text,
     faults: [{ ...fault, text }],
   };
-  const measurements = { figures: computeClientMetrics(log, [fault], 7_000), timeline: timelineOf(log.operations, 7_000) };
+  const measurements = { figures: computeClientMetrics(log, [fault], 7_000), timeline: buildTimeline(log.operations, 7_000) };
   const report: TestReport = {
     format: 1,
     strict: false,

@@ -9,16 +9,16 @@ import { readFailoverTest } from '../src/features/failover/file/read.js';
 import { probeObstacle } from '../src/features/failover/install/probe-check.js';
 import { createRenderer } from '../src/features/failover/install/renderer.js';
 import { requireKnownKinds } from '../src/features/failover/install/unknown-kinds.js';
-import { toYamlDocuments, type Files, createHost, makeManifest, tier } from './failover-applications.js';
+import { toYamlDocuments, type Files, createHost, makeManifest, makeTier } from './failover-applications.js';
 
 /**
  * A three-tier application in which web calls api, and api calls db. Each tier is a Deployment followed by
  * its Service.
  */
-const shop = [
-  ...tier('db', { port: 6379 }),
-  ...tier('api', { calls: 'db:6379' }),
-  ...tier('web', { calls: 'http://api/' }),
+const shopObjects = [
+  ...makeTier('db', { port: 6379 }),
+  ...makeTier('api', { calls: 'db:6379' }),
+  ...makeTier('web', { calls: 'http://api/' }),
 ];
 const backend = { service: { name: 'api', port: { number: 80 } } };
 const ingress = makeManifest('networking.k8s.io/v1/Ingress/shop', {
@@ -27,7 +27,7 @@ const ingress = makeManifest('networking.k8s.io/v1/Ingress/shop', {
 const scriptPrinting = (text: string): string => `#!/bin/sh\necho "$*" >>calls\nprintf %s '${text}'`;
 
 async function planAndReadTest(t: Test, files: Files, flags: AppFlags = {}) {
-  const host = { ...createHost(t, files), readStdin: async () => Buffer.from(toYamlDocuments(shop)) };
+  const host = { ...createHost(t, files), readStdin: async () => Buffer.from(toYamlDocuments(shopObjects)) };
   const renderer = createRenderer(host);
   const source = await derivePlanSource(host, flags, renderer);
   const test = await readFailoverTest(host.world.disk, source, { renderer, isNewCluster: true });
@@ -37,14 +37,14 @@ async function planAndReadTest(t: Test, files: Files, flags: AppFlags = {}) {
 t.test('the plan of a repository lists the entry point first, and ignores unrelated files', async (t) => {
   const patch = makeManifest('apps/v1/Deployment/web', { replicas: 2 });
   const { plan } = await planAndReadTest(t, {
-    'k8s/front.yaml': shop.slice(4),
-    'k8s/api.yaml': shop.slice(2, 4),
+    'k8s/front.yaml': shopObjects.slice(4),
+    'k8s/api.yaml': shopObjects.slice(2, 4),
     'k8s/failover.yaml': 'manifests: [{ apiVersion: v1, kind: Secret }]',
-    'k8s/data/db.yml': shop.slice(0, 2),
+    'k8s/data/db.yml': shopObjects.slice(0, 2),
     'k8s/data/patch.yaml': [patch],
     'mkdocs.yml': 'emoji: !!python/name:emoji',
     'skaffold.yaml': [makeManifest('skaffold/v4/Config/shop')],
-    'node_modules/a/a.yaml': tier('a'),
+    'node_modules/a/a.yaml': makeTier('a'),
     'out/report.json': '{}',
     'out/junit.xml': '',
     'out/fixes/budget.yaml': [makeManifest('policy/v1/PodDisruptionBudget/web')],
@@ -57,7 +57,7 @@ t.test('the plan of a repository lists the entry point first, and ignores unrela
     client: { http: 'http://web:80/', timeout: '2s' },
   });
   t.strictSame((await planAndReadTest(t, {}, { app: '-' })).plan, { ...plan, manifests: ['-'] });
-  t.strictSame((await planAndReadTest(t, { 'a.yaml': shop, 'old/a.yaml': tier('web') })).plan.manifests, ['a.yaml']);
+  t.strictSame((await planAndReadTest(t, { 'a.yaml': shopObjects, 'old/a.yaml': makeTier('web') })).plan.manifests, ['a.yaml']);
 });
 
 t.test("the probe's address and protocol are derived from the manifests and --entry", async (t) => {
@@ -73,19 +73,19 @@ t.test("the probe's address and protocol are derived from the manifests and --en
     ],
   };
   const cases: readonly (readonly [object[], string | undefined, object])[] = [
-    [shop, '/cart?a=b', { http: 'http://web:80/cart?a=b' }],
-    [shop, 'https://api:80', { http: 'https://api:80/' }],
-    [shop, 'service/db', { tcp: 'db:6379', send: 'EXISTS kubelab\r\n', response: ':0' }],
-    [shop, 'tcp://db', { tcp: 'db:6379' }],
-    [[...shop, ingress], undefined, { http: 'http://api:80/v1', headers: { Host: 'shop.example.com' } }],
+    [shopObjects, '/cart?a=b', { http: 'http://web:80/cart?a=b' }],
+    [shopObjects, 'https://api:80', { http: 'https://api:80/' }],
+    [shopObjects, 'service/db', { tcp: 'db:6379', send: 'EXISTS kubelab\r\n', response: ':0' }],
+    [shopObjects, 'tcp://db', { tcp: 'db:6379' }],
+    [[...shopObjects, ingress], undefined, { http: 'http://api:80/v1', headers: { Host: 'shop.example.com' } }],
     [
-      [...shop, ingress],
+      [...shopObjects, ingress],
       'ingress/shop',
       { http: 'http://shop.example.com/v1', ingress: true, service: 'api:80' },
     ],
-    [[...shop, ...tier('lb', { service: { type: 'LoadBalancer' } })], undefined, { http: 'http://lb:80/' }],
-    [[...shop, ...tier('injector', { calls: 'web' }), webhook], undefined, { http: 'http://web:80/' }],
-    [tier('a', { service: headlessSpec }), undefined, { http: 'http://a:3000/' }],
+    [[...shopObjects, ...makeTier('lb', { service: { type: 'LoadBalancer' } })], undefined, { http: 'http://lb:80/' }],
+    [[...shopObjects, ...makeTier('injector', { calls: 'web' }), webhook], undefined, { http: 'http://web:80/' }],
+    [makeTier('a', { service: headlessSpec }), undefined, { http: 'http://a:3000/' }],
   ];
   for (const [objects, entry, client] of cases)
     t.strictSame((await planAndReadTest(t, { 'a.yaml': objects }, { entry })).plan.client, {
@@ -96,13 +96,13 @@ t.test("the probe's address and protocol are derived from the manifests and --en
 
 t.test('an error names the flag or the file to change', async (t) => {
   const overlay = 'resources: [../base/]';
-  const baseFiles = { 'base/a.yaml': shop, 'base/kustomization.yaml': 'resources: [a.yaml]' };
+  const baseFiles = { 'base/a.yaml': shopObjects, 'base/kustomization.yaml': 'resources: [a.yaml]' };
   const cases: readonly (readonly [Files, AppFlags, RegExp])[] = [
-    [{ 'a.yaml': [...tier('a'), ...tier('b')] }, {}, /several entry points.*--entry a:80.*--entry b:80/s],
-    [{ 'a.yaml': shop }, { entry: 'web:81' }, /matches nothing.*--entry web:80/s],
-    [{ 'a.yaml': shop }, { values: ['a.yaml'] }, /need a Helm chart/],
-    [{ 'a.yaml': shop, 'b.yaml': 'kind: Pod\nspec: [' }, {}, /b.yaml, line/],
-    [{ 'a/a.yaml': shop, 'b/a.yaml': tier('web') }, {}, /--app a\/a.yaml\n.*--app b\/a.yaml/],
+    [{ 'a.yaml': [...makeTier('a'), ...makeTier('b')] }, {}, /several entry points.*--entry a:80.*--entry b:80/s],
+    [{ 'a.yaml': shopObjects }, { entry: 'web:81' }, /matches nothing.*--entry web:80/s],
+    [{ 'a.yaml': shopObjects }, { values: ['a.yaml'] }, /need a Helm chart/],
+    [{ 'a.yaml': shopObjects, 'b.yaml': 'kind: Pod\nspec: [' }, {}, /b.yaml, line/],
+    [{ 'a/a.yaml': shopObjects, 'b/a.yaml': makeTier('web') }, {}, /--app a\/a.yaml\n.*--app b\/a.yaml/],
     [
       { ...baseFiles, 'dev/kustomization.yaml': overlay, 'prod/Kustomization': overlay },
       {},
@@ -116,9 +116,9 @@ t.test('an error names the flag or the file to change', async (t) => {
 });
 
 t.test('a chart is rendered once, and the saved plan yields the same test', async (t) => {
-  const makeHookJob = (when: string) =>
-    makeManifest('batch/v1/Job/', {}, { generateName: 'migrate-', annotations: { 'helm.sh/hook': when } });
-  const objects = [...shop, makeHookJob('pre-install'), { ...makeHookJob('pre-upgrade'), unknown: 1 }];
+  const makeHookJob = (phase: string) =>
+    makeManifest('batch/v1/Job/', {}, { generateName: 'migrate-', annotations: { 'helm.sh/hook': phase } });
+  const objects = [...shopObjects, makeHookJob('pre-install'), { ...makeHookJob('pre-upgrade'), unknown: 1 }];
   const files = {
     'chart/Chart.yaml': 'name: My_Shop',
     'v.yaml': '',
@@ -132,7 +132,7 @@ t.test('a chart is rendered once, and the saved plan yields the same test', asyn
   );
   t.match(
     test.objects
-      .slice(shop.length)
+      .slice(shopObjects.length)
       .map(({ metadata }) => metadata.name)
       .join(),
     /^migrate-\w{5}$/,
@@ -146,7 +146,7 @@ t.test('a chart is rendered once, and the saved plan yields the same test', asyn
 });
 
 t.test('kubectl builds only the kustomizations that the built-in kustomize rejects', async (t) => {
-  const files = { 'a.yaml': shop, 'bin/kubectl': scriptPrinting(toYamlDocuments(tier('other'))) };
+  const files = { 'a.yaml': shopObjects, 'bin/kubectl': scriptPrinting(toYamlDocuments(makeTier('other'))) };
   const planOf = async (field: string) =>
     (await planAndReadTest(t, { ...files, 'kustomization.yaml': `resources: [a.yaml]\n${field}` })).plan;
   t.has(await planOf('namespace: shop'), { title: 'web', namespace: 'shop' });
@@ -154,7 +154,7 @@ t.test('kubectl builds only the kustomizations that the built-in kustomize rejec
 });
 
 t.test('an unknown custom kind can be skipped, but a removed built-in API version is an error', async (t) => {
-  const testWith = async (id: string) => (await planAndReadTest(t, { 'a.yaml': [...shop, makeManifest(id)] })).test;
+  const testWith = async (id: string) => (await planAndReadTest(t, { 'a.yaml': [...shopObjects, makeManifest(id)] })).test;
   const testWithMonitor = await testWith('monitoring.coreos.com/v1/ServiceMonitor/web');
   t.doesNotThrow(() => requireKnownKinds(testWithMonitor));
   t.throws(() => requireKnownKinds({ ...testWithMonitor, skipsUnknownKinds: false }), /add its CRD to manifests/);
@@ -167,9 +167,9 @@ t.test('an unknown custom kind can be skipped, but a removed built-in API versio
 t.test('NetworkPolicies for the probe are added only if existing policies would block it', async (t) => {
   const addedPolicies = async (spec: object) => {
     const { test } = await planAndReadTest(t, {
-      'a.yaml': [...shop, makeManifest('networking.k8s.io/v1/NetworkPolicy/a', spec)],
+      'a.yaml': [...shopObjects, makeManifest('networking.k8s.io/v1/NetworkPolicy/a', spec)],
     });
-    return test.objects.slice(shop.length + 1).map(({ metadata }) => metadata.name);
+    return test.objects.slice(shopObjects.length + 1).map(({ metadata }) => metadata.name);
   };
   t.strictSame(await addedPolicies({ podSelector: { matchLabels: { app: 'db' } } }), []);
   t.strictSame(await addedPolicies({ policyTypes: ['Ingress', 'Egress'] }), [
@@ -179,7 +179,7 @@ t.test('NetworkPolicies for the probe are added only if existing policies would 
 });
 
 t.test('the host of an Ingress is probed through the ingress controller', async (t) => {
-  const host = createHost(t, { 'a.yaml': [...shop, ingress] });
+  const host = createHost(t, { 'a.yaml': [...shopObjects, ingress] });
   const text =
     'manifests: [.]\nworkload: deploy/api\nclient: { http: "http://shop.example.com/v1", body: [1] }';
   const { client } = await readFailoverTest(host.world.disk, { path: host.resolvePath('t.yaml'), text });
@@ -192,7 +192,7 @@ t.test('the host of an Ingress is probed through the ingress controller', async 
 });
 
 t.test('a wrong path fails in seconds, but a server may take time to start', async (t) => {
-  const { test } = await planAndReadTest(t, { 'a.yaml': shop });
+  const { test } = await planAndReadTest(t, { 'a.yaml': shopObjects });
   const problemAfter = (ms: number, message: string) =>
     probeObstacle(
       test,

@@ -8,7 +8,7 @@ import { ImageStore } from '@kubelab/registry';
 import t from 'tap';
 import { ImagePreparation } from '../src/features/failover/install/image-preparation.adapter.js';
 import { ClusterCache } from '../src/features/failover/run/cluster-cache.js';
-import { settledIncidents } from '../src/features/failover/run/history.js';
+import { readSettledIncidents } from '../src/features/failover/run/history.js';
 import { cacheSettings } from '../src/features/images/image-cache.adapter.js';
 import { selfTestRecordOf } from '../src/features/machine/containers.js';
 import { computeFingerprint } from '../src/features/machine/fingerprint.adapter.js';
@@ -47,13 +47,13 @@ t.test('a new cluster reuses successful self-tests, and an unusable cache is onl
 t.test("root creates no cache in another user's directory when sudo keeps the environment", async (t) => {
   const host = createHost(t, { file: '' });
   const HOME = host.resolvePath('.');
-  const user = process.getuid?.() || 1000;
-  chownSync(HOME, user, -1);
+  const userId = process.getuid?.() || 1000;
+  chownSync(HOME, userId, -1);
   const directoryFor = (uid: number, XDG_CACHE_HOME: string): string | undefined =>
     cacheSettings({ ...host, uid, env: { HOME, XDG_CACHE_HOME } })?.directory;
   for (const path of ['', HOME, `${HOME}/new/cache`]) t.equal(directoryFor(0, path), undefined);
-  t.equal(directoryFor(user, HOME), `${HOME}/kubelab/images`);
-  t.equal(directoryFor(user, '/missing/cache'), '/missing/cache/kubelab/images');
+  t.equal(directoryFor(userId, HOME), `${HOME}/kubelab/images`);
+  t.equal(directoryFor(userId, '/missing/cache'), '/missing/cache/kubelab/images');
 });
 
 t.test('image archives are loaded before the cluster exists', async (t) => {
@@ -68,16 +68,16 @@ t.test('image archives are loaded before the cluster exists', async (t) => {
 });
 
 t.test('the report waits for history-0 only while records may be missing', async (t) => {
-  const waitedMs = (faultAgeMs: number, ...states: IncidentState[]) =>
+  const measureWaitMs = (faultAgeMs: number, ...states: IncidentState[]) =>
     withFakeSession({ objects: [] }, async (session) => {
       const { clock } = session.host.world;
       const toMs = clock.nowMs();
       const readIncidents = async () => ({ incidents: states.map((state) => ({ state })), atMs: clock.nowMs() });
-      const { atMs } = await settledIncidents(session, { toMs, faults: [{ toMs: toMs - faultAgeMs }] }, readIncidents);
+      const { atMs } = await readSettledIncidents(session, { toMs, faults: [{ toMs: toMs - faultAgeMs }] }, readIncidents);
       return Math.round((atMs - toMs) / 100) * 100;
     });
-  t.equal(await waitedMs(5_000, 'resolved'), 0);
-  t.equal(await waitedMs(500, 'resolved'), 1_500);
-  t.equal(await waitedMs(5_000, 'resolved', 'recovered'), 2_000);
-  t.equal(await waitedMs(5_000), 2_000);
+  t.equal(await measureWaitMs(5_000, 'resolved'), 0);
+  t.equal(await measureWaitMs(500, 'resolved'), 1_500);
+  t.equal(await measureWaitMs(5_000, 'resolved', 'recovered'), 2_000);
+  t.equal(await measureWaitMs(5_000), 2_000);
 });

@@ -1,4 +1,4 @@
-// Runs failover test cases against a fake cluster. `shop()` has the workload under test (pod web-0) and an
+// Runs failover test cases against a fake cluster. `makeShopObjects()` has the workload under test (pod web-0) and an
 // unrelated workload with the same labels (pod mailer-0).
 
 import type { KubeObject, Pod } from '@kubelab/api';
@@ -6,19 +6,19 @@ import t from 'tap';
 import { findService } from '../src/features/failover/client/evidence.js';
 import { SetupJobs } from '../src/features/failover/run/jobs.js';
 import { Targets } from '../src/features/failover/run/targets.js';
-import { withFakeSession, labels, makeObject, makePod, runCase, shop } from './failover-session.js';
+import { withFakeSession, labels, makeObject, makePod, runCase, makeShopObjects } from './failover-session.js';
 
 const killStepYaml = 'steps: [{ fault: { kind: kill, target: pod/any } }]';
 
 t.test('a fault targets a pod that the workload owns, not one that only matches its selector', (t) =>
-  withFakeSession({ objects: shop() }, async (session) => {
+  withFakeSession({ objects: makeShopObjects() }, async (session) => {
     const [firstCase] = session.test.cases.filter((testCase) => testCase.name !== 'steps');
     t.equal(firstCase && (await new Targets(session, firstCase).chooseNext())?.metadata.name, 'web-0');
   }),
 );
 
 t.test('a blocked eviction does not delay other evictions, and the node is uncordoned last', async (t) => {
-  const { writes, failures } = await runCase({ objects: shop() });
+  const { writes, failures } = await runCase({ objects: makeShopObjects() });
   const drainRequests = writes.flatMap((write) => /[\w-]+(?=\/eviction)|(?<="unschedulable":)\w+/.exec(write) ?? []);
   t.strictSame([...drainRequests.slice(0, 3), drainRequests.at(-1)], ['true', 'mailer-0', 'web-0', 'null']);
   t.match(failures.join(), /the drain did not complete/);
@@ -27,7 +27,7 @@ t.test('a blocked eviction does not delay other evictions, and the node is uncor
 t.test('steps must hit the application, with or without a client', async (t) => {
   for (const testYaml of [killStepYaml, `${killStepYaml}\nclient: { image: app }`]) {
     const failuresFor = async (faultOverrides: object) =>
-      (await runCase({ objects: shop(), testYaml, faultOverrides })).failures.join();
+      (await runCase({ objects: makeShopObjects(), testYaml, faultOverrides })).failures.join();
     t.equal(await failuresFor({ targets: ['default/web-0'] }), '');
     t.equal(await failuresFor({ targets: ['apiserver-0'] }), '');
     t.match(await failuresFor({ targets: ['default/mailer-0'] }), /no pod of the application/);
@@ -35,23 +35,23 @@ t.test('steps must hit the application, with or without a client', async (t) => 
   }
   const record = { targets: ['default/mailer-0'], nodes: ['node-1'] };
   t.strictSame(
-    (await runCase({ objects: shop(), testYaml: killStepYaml, faultOverrides: record })).failures,
+    (await runCase({ objects: makeShopObjects(), testYaml: killStepYaml, faultOverrides: record })).failures,
     [],
     'a fault on a node that also runs the application is valid',
   );
-  const deletion = await runCase({ objects: shop(), testYaml: 'steps: [{ delete: pod/mailer-0 }]' });
+  const deletion = await runCase({ objects: makeShopObjects(), testYaml: 'steps: [{ delete: pod/mailer-0 }]' });
   t.match(deletion.failures.join(), /no pod of the application/);
 });
 
 t.test('a test without a client still fails if the workload does not recover', async (t) => {
-  t.match((await runCase({ objects: shop(0), testYaml: killStepYaml })).failures.join(), /not ready.*0 of 1 pods/);
+  t.match((await runCase({ objects: makeShopObjects(0), testYaml: killStepYaml })).failures.join(), /not ready.*0 of 1 pods/);
 });
 
 t.test('continuing errors yield no recovery time, whichever operation is last', async (t) => {
   for (const parity of [0, 1]) {
     const lineAt = (tick: number) => (tick > 45 && tick % 2 === parity ? 'fail' : 'ok');
     const { figures, failures } = await runCase({
-      objects: shop(),
+      objects: makeShopObjects(),
       testYaml: `${killStepYaml}\nclient: { image: app }`,
       lineAt,
     });

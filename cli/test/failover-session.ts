@@ -46,7 +46,7 @@ export const makePod = (name: string, owner: string): KubeObject =>
  * A node with two workloads, `web` and `mailer`. Their pods have the same labels, so web's selector also
  * matches mailer's pod.
  */
-export const shop = (readyReplicas = 1): KubeObject[] => [
+export const makeShopObjects = (readyReplicas = 1): KubeObject[] => [
   makeObject('Node/node-1', { status: readyStatus }),
   makeObject('Deployment/web', {
     spec: { replicas: 1, selector: { matchLabels: labels } },
@@ -65,9 +65,9 @@ interface Setup {
   /** Overrides fields of the fault record that the fake chaos-0 returns for the scenario's single step. */
   readonly faultOverrides?: object;
   /** Returns the test client's log line for a tick, such as `ok` or `fail`. */
-  readonly lineAt?: (tick: number) => string;
+  readonly lineAt?: (currentTick: number) => string;
   /** Replaces `objects` as time passes. */
-  readonly objectsAt?: (tick: number) => readonly KubeObject[];
+  readonly objectsAt?: (nextLogTick: number) => readonly KubeObject[];
   /** Receives the faults that the suite injects. */
   readonly injections?: Injection[];
 }
@@ -82,7 +82,7 @@ function createContext(world: World, name: string): WireContext {
   return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
 }
 
-async function startEngine(server: WireContext, client: WireContext, setup: Setup): Promise<WireClient> {
+async function startFakeChaos(server: WireContext, client: WireContext, setup: Setup): Promise<WireClient> {
   const address = { host: 'chaos-0', port: 1 };
   const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: 'chaos-0', organizations: [] } };
   const runScenario = async (stream: WireStream): Promise<void> => {
@@ -185,7 +185,7 @@ export async function withFakeSession<T>(
     warn() {},
   };
   const [result] = await Promise.all([
-    startEngine(createContext(simulation.world('chaos-0'), 'chaos-0'), context, setup).then((engine) =>
+    startFakeChaos(createContext(simulation.world('chaos-0'), 'chaos-0'), context, setup).then((engine) =>
       work({ ...sessionFields, engine }, writes).finally(() => engine.close()),
     ),
     simulation.run({ untilMs: 900_000 }),

@@ -93,7 +93,7 @@ const forSeconds =
     ageSeconds < seconds;
 
 /** `outcome` is the expected verdict, followed by the names of the violated rules. */
-const verdicts: readonly [name: string, fault: string, model: ApplicationModel, outcome: string][] = [
+const verdictCases: readonly [name: string, fault: string, model: ApplicationModel, outcome: string][] = [
   ['half of the requests fail until the healing', 'freeze', { failsWhen: whileActive }, 'FAILED recovers'],
   [
     'an outage limit does not excuse that',
@@ -176,7 +176,7 @@ const verdicts: readonly [name: string, fault: string, model: ApplicationModel, 
   ['a stuck rollout', 'rolling-restart', {}, 'FAILED completes'],
 ];
 
-for (const [name, fault, model, outcome] of verdicts)
+for (const [name, fault, model, outcome] of verdictCases)
   t.test(`${fault}: ${name}`, async (t) => t.equal((await runStrictCase(fault, model)).outcome, outcome));
 
 t.test('errors before Kubernetes notices a dead node are reported, but do not fail the test', async (t) => {
@@ -197,11 +197,11 @@ t.test('a fault lasts until the client has recovered and probes have had their e
 t.test(
   'faults hit each StatefulSet pod, the Lease holder, or the replica that the client uses',
   async (t) => {
-    const tested = async (model: ApplicationModel) =>
+    const testedPods = async (model: ApplicationModel) =>
       (await runStrictCase('freeze', { failsWhen: forSeconds(5), ...model })).tested;
-    t.equal(await tested({ kind: 'StatefulSet' }), 'db-0,db-1,db-2');
-    t.equal(await tested({ kind: 'StatefulSet', suite: { replicas: 2 } }), 'db-0,db-1');
-    t.equal(await tested({ leaseHolder: 'db-2_1234' }), 'db-2');
+    t.equal(await testedPods({ kind: 'StatefulSet' }), 'db-0,db-1,db-2');
+    t.equal(await testedPods({ kind: 'StatefulSet', suite: { replicas: 2 } }), 'db-0,db-1');
+    t.equal(await testedPods({ leaseHolder: 'db-2_1234' }), 'db-2');
     const pinnedClientResult = await runStrictCase('freeze', {
       failsWhen: ({ target, isActive }) => isActive && target.endsWith('db-1'),
     });

@@ -52,8 +52,8 @@ t.test('the images command needs a cluster whose pods are containers', async (t)
 });
 
 t.test('show, move and empty the image cache', async (t) => {
-  const show = async () => JSON.parse((await runKubelab('images', '--cache', '-o', 'json')).text);
-  t.match(await show(), {
+  const readCacheInfo = async () => JSON.parse((await runKubelab('images', '--cache', '-o', 'json')).text);
+  t.match(await readCacheInfo(), {
     directory: `${directory}/.cache/kubelab/images`,
     sizeBytes: 0,
     bytesMax: 10 * 2 ** 30,

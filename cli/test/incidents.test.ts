@@ -143,12 +143,12 @@ t.test(
     const readRecovery = (previousExitAtMs: number) =>
       createIncidentReader(queryHistory, { victim: 'etcd-raft-2', previousExitAtMs, elapsedMs: () => elapsedMs })();
     t.strictSame(await readRecovery(0), {
-      succession: 'etcd-raft-0 leads after 0.09 s',
+      takeoverLine: 'etcd-raft-0 leads after 0.09 s',
       restartLine: 'etcd-raft-2 was started again and is ready after 1.5 s',
-      source: "incident 3: recovered after 90 ms; 'kubelab incidents 3' shows each step",
+      sourceLine: "incident 3: recovered after 90 ms; 'kubelab incidents 3' shows each step",
     });
     const earlierMs = await queryLastExitAtMs(queryHistory, 'etcd-raft-2');
-    t.strictSame(await readRecovery(earlierMs), { source: 'history-0 has not recorded the kill yet' });
+    t.strictSame(await readRecovery(earlierMs), { sourceLine: 'history-0 has not recorded the kill yet' });
     elapsedMs = 6_000;
     await t.rejects(readRecovery(earlierMs), { message: 'history-0 has not recorded the kill' });
     currentIncident = makeIncident([
@@ -156,28 +156,28 @@ t.test(
       [2_000, 'etcd-raft-2', 'component.ended', victim, 'ends'],
       [2_400, 'etcd-raft-1', 'raft.elected', 'term/5', 'leads in term 5', 5],
     ]);
-    t.match(await readRecovery(earlierMs), { succession: 'etcd-raft-1 leads after 0.4 s', restartLine: undefined });
+    t.match(await readRecovery(earlierMs), { takeoverLine: 'etcd-raft-1 leads after 0.4 s', restartLine: undefined });
     currentIncident = { ...currentIncident, isStale: true };
     await t.rejects(readRecovery(earlierMs), { message: 'history-0 cannot store new steps' });
   },
 );
 
 t.test('without history-0, the report of `kubelab kill` gives upper bounds for the times', async (t) => {
-  const status = (name: string, role: string, pid: number) =>
+  const makeStatus = (name: string, role: string, pid: number) =>
     ({ name, role, pid, kind: 'scheduler', ready: true }) as ComponentStatus;
-  const killedScheduler = status('scheduler-0', 'active', 1);
-  let components = [killedScheduler, status('scheduler-1', 'standby', 2)];
+  const killedScheduler = makeStatus('scheduler-0', 'active', 1);
+  let components = [killedScheduler, makeStatus('scheduler-1', 'standby', 2)];
   const readRecovery = createStatusReader({ status: async () => ({ components }) }, killedScheduler, () => 700);
   t.match(await readRecovery(), {
-    succession: undefined,
+    takeoverLine: undefined,
     restartLine: undefined,
-    source: /^these times come from polling/,
+    sourceLine: /^these times come from polling/,
   });
-  components.push({ ...status('history-0', '', 4), kind: 'history' });
-  t.match(await readRecovery(), { source: /history-0 could not report/ });
-  components = [status('scheduler-0', 'standby', 3), status('scheduler-1', 'active', 2)];
+  components.push({ ...makeStatus('history-0', '', 4), kind: 'history' });
+  t.match(await readRecovery(), { sourceLine: /history-0 could not report/ });
+  components = [makeStatus('scheduler-0', 'standby', 3), makeStatus('scheduler-1', 'active', 2)];
   t.match(await readRecovery(), {
-    succession: 'scheduler-1 is active after at most 0.7 s',
+    takeoverLine: 'scheduler-1 is active after at most 0.7 s',
     restartLine: /ready after at most/,
   });
 });

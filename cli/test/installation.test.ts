@@ -44,10 +44,10 @@ t.test(
       'package.mjs': readRepoFile('scripts/package.mjs'),
       'prepare.mjs': ["export const root = '.';", ...stubExports].join('\n'),
     });
-    const stepsOf = (command: string) =>
+    const stepsRunFor = (command: string) =>
       spawnSync(process.execPath, ['package.mjs'], { cwd, env: { npm_command: command }, encoding: 'utf8' })
         .stdout;
-    t.equal(stepsOf('exec'), 'prepareCluster\n');
-    t.equal(stepsOf('pack'), 'prepare\n');
+    t.equal(stepsRunFor('exec'), 'prepareCluster\n');
+    t.equal(stepsRunFor('pack'), 'prepare\n');
   },
 );

@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import type { Node } from '@kubelab/api';
 import { type ClusterOptions, components } from '@kubelab/supervisor/cluster';
-import { blockRangesScript, countIcmpErrors, sysctlsOf, twoMachines } from '@kubelab/supervisor/two-machines';
+import { blockRangesScript, countIcmpErrors, sysctlCommandsOf, createTwoMachines } from '@kubelab/supervisor/two-machines';
 import t from 'tap';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../src/features/join/advertise.js';
 import { containerJoinNetwork, networkCommands, processJoinNetwork } from '../src/features/join/site.js';
@@ -28,7 +28,7 @@ t.test('--advertise-address takes an address for other machines, and later start
   t.equal(chooseAdvertiseAddress('192.168.1.5', '10.0.0.1'), '192.168.1.5');
   t.equal(chooseAdvertiseAddress(undefined, '10.0.0.1'), '10.0.0.1');
   t.equal(chooseAdvertiseAddress('none', '10.0.0.1'), undefined);
-  for (const wrong of [
+  for (const invalidAddress of [
     '',
     '0.0.0.0',
     '127.0.0.2',
@@ -39,7 +39,7 @@ t.test('--advertise-address takes an address for other machines, and later start
     '::1',
     'pc',
   ])
-    t.throws(() => chooseAdvertiseAddress(wrong, undefined), /must be an IPv4 address/, wrong);
+    t.throws(() => chooseAdvertiseAddress(invalidAddress, undefined), /must be an IPv4 address/, invalidAddress);
   const advertisedCluster = { ...cluster, advertiseAddress: '192.0.2.77' };
   await t.rejects(requireAdvertisable({ uid: 1_000 }, advertisedCluster), /runs in an isolated network/);
   await t.rejects(requireAdvertisable({ uid: 0 }, advertisedCluster), /does not have the address 192.0.2.77/);
@@ -86,16 +86,16 @@ const canFilter = runInNetworkNamespace('iptables -S; nft list tables').status =
 
 t.test('a new node never sends packets for pod or Service IPs to its default route', async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
-  const send =
+  const sendPacketsScript =
     'for to in 10.96.0.10 10.97.0.5 10.244.2.7; do echo >/dev/udp/$to/9 || :; done; nft list table ip test';
   const { stdout, stderr } = runInNetworkNamespace(`ip link set lo up; ip link add out up type bridge
     ip addr add 192.0.2.1/24 dev out; ip route add default dev out
     nft 'table ip test { chain out { type filter hook postrouting priority 0; oif out udp dport 9 counter drop; }; }'
-    ${send}
+    ${sendPacketsScript}
     ${networkCommands(containerJoinNetwork('192.0.2.2:6443'), []).join('\n')}
-    ${send}
+    ${sendPacketsScript}
     iptables -t nat -A OUTPUT -d 10.96.0.10 -j DNAT --to-destination 192.0.2.2
-    ${send}`);
+    ${sendPacketsScript}`);
   t.strictSame(stdout.match(/(?<=packets )\d+/g), ['3', '3', '4'], 'only a translated packet passes', {
     stderr,
   });
@@ -103,9 +103,9 @@ t.test('a new node never sends packets for pod or Service IPs to its default rou
 
 t.test("a starting Compose node never forwards a new node's pod traffic out of the cluster", async (t) => {
   if (!canFilter) return void t.pass(t.name, { skip: 'needs root, iptables and nftables' });
-  const { router, firstMachine: joinedNode, secondMachine: machine, countLeaks } = await twoMachines(t);
+  const { router, firstMachine: joinedNode, secondMachine: machine, countLeaks } = await createTwoMachines(t);
   countIcmpErrors(router);
-  machine.run(sysctlsOf('docker-compose.yml'));
+  machine.run(sysctlCommandsOf('docker-compose.yml'));
   const nodes = [makeNode('10.244.2.0/24', '192.0.2.2', 'v1.34.0+kubelab')];
   const commands = networkCommands(containerJoinNetwork('192.0.2.2:6443'), nodes).join('\n');
   joinedNode.run(`nft() { false; }; ${commands}`);

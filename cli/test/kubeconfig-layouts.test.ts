@@ -106,10 +106,10 @@ t.test('values and comments are preserved in randomly formatted YAML', async (t)
       if (isCollection(node) && isChosen()) node.commentBefore = ' note: [';
       if (isScalar(node) && key !== 'key' && isChosen()) node.comment = ' note, "';
     });
-    const written = document.toString(options);
+    const yamlText = document.toString(options);
     // With some of these comments, the library writes invalid YAML.
-    fc.pre(parseDocument(written).errors.length === 0);
-    roundTrip(written, assert.deepStrictEqual);
+    fc.pre(parseDocument(yamlText).errors.length === 0);
+    roundTrip(yamlText, assert.deepStrictEqual);
   });
   t.doesNotThrow(() => fc.assert(property, { numRuns: 50, seed: 1 }));
 });

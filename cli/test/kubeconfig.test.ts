@@ -48,12 +48,12 @@ t.test('the context is added, selected and removed again', async (t) => {
     removeContext(userKubeconfig, { name: 'kubelab', authority: undefined, previous: undefined }),
     undefined,
   );
-  const without = removeContext(addContext(userKubeconfig, entry), {
+  const withoutPrevious = removeContext(addContext(userKubeconfig, entry), {
     name: 'kubelab',
     authority: undefined,
     previous: 'gone',
   });
-  t.equal(currentContext(without ?? ''), undefined, 'a context that no longer exists is not selected');
+  t.equal(currentContext(withoutPrevious ?? ''), undefined, 'a context that no longer exists is not selected');
 });
 
 t.test('a context can be added to an empty file, empty lists or JSON, but not invalid YAML', async (t) => {
@@ -134,7 +134,7 @@ t.test(
         ...[...text.matchAll(/- name: (kubelab\S*)\n +context:/g)].map(([, name]) => name),
       ];
     };
-    const [firstCheckout, secondCheckout, third] = [
+    const [firstCheckout, secondCheckout, thirdCheckout] = [
       createCheckout('one', 21_100),
       createCheckout('two', 21_110),
       createCheckout('three', 21_100),
@@ -150,14 +150,14 @@ t.test(
     t.equal(await secondCheckout.merge(), 'kubelab-2');
     t.match(warnings, [/has a context kubelab for another cluster, so this one is named kubelab-2/]);
     t.strictSame(readContextNames(), ['kubelab-2', 'kubelab', 'kubelab-2']);
-    t.equal(await third.merge(), 'kubelab', 'a new cluster on the same port takes over the context');
+    t.equal(await thirdCheckout.merge(), 'kubelab', 'a new cluster on the same port takes over the context');
     await firstCheckout.unmerge();
     t.strictSame(
       readContextNames(),
       ['kubelab', 'kubelab-2', 'kubelab'],
       'the first cluster has no context to remove',
     );
-    await third.unmerge();
+    await thirdCheckout.unmerge();
     await secondCheckout.unmerge();
     t.strictSame(parseYaml(readFileSync(path, 'utf8')), {
       ...propertiesOf(parseYaml(userKubeconfig)),

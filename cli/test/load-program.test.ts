@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
-const source = fileURLToPath(new URL('../../../scripts/build/load-program.cjs', import.meta.url));
+const loaderPath = fileURLToPath(new URL('../../../scripts/build/load-program.cjs', import.meta.url));
 /** A sample program that prints its top stack frame. */
 const programSource = `exports.name = 'program';
 function used() { return new Error('here').stack.split('\\n')[1].trim(); }
@@ -20,7 +20,7 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   const mainPath = join(folder, 'main.cjs');
   const cachePath = `${mainPath}.cache`;
   writeFileSync(mainPath, programSource);
-  const fastLoader = readFileSync(source, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 10');
+  const fastLoader = readFileSync(loaderPath, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 10');
   // Patch the loader to print `cachedDataRejected`: `undefined` without a cache, `false` if V8 used the
   // cache, and `true` if V8 rejected it.
   const instrumentedLoader = fastLoader.replace(
@@ -40,9 +40,9 @@ t.test('a program caches its compiled code for the next start', async (t) => {
   t.equal(runProgram(), 'false', 'the second start uses the cache');
   t.equal(runProgram('--max-lazy'), 'true', 'V8 rejects code that was cached with other flags');
   t.equal(runProgram('--max-lazy'), 'false', 'the rejected cache was replaced');
-  const whole = readFileSync(cachePath);
-  const half = whole.length >> 1;
-  for (const damagedCache of [whole.subarray(0, 0), whole.subarray(0, half), Buffer.from(whole).fill(0, half)]) {
+  const intactCache = readFileSync(cachePath);
+  const half = intactCache.length >> 1;
+  for (const damagedCache of [intactCache.subarray(0, 0), intactCache.subarray(0, half), Buffer.from(intactCache).fill(0, half)]) {
     writeFileSync(cachePath, damagedCache);
     t.equal(runProgram('--max-lazy'), 'undefined', 'V8 does not get damaged code, which could crash it');
     t.equal(runProgram('--max-lazy'), 'false', 'the damaged cache was replaced');
@@ -57,7 +57,7 @@ t.test('a running program loads its other files after a new build has deleted th
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, 'program'));
-  writeFileSync(join(folder, 'load-program.cjs'), readFileSync(source));
+  writeFileSync(join(folder, 'load-program.cjs'), readFileSync(loaderPath));
   const mainSource = `exports.name = 'main';
 require('node:fs').rmSync(__dirname, { recursive: true });
 console.log(require('./later.cjs').text, require('./later.cjs') === require('./later.cjs'));`;
@@ -72,7 +72,7 @@ t.test('files of other packages are loaded as usual', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, 'dist'));
-  const loader = readFileSync(source, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 1');
+  const loader = readFileSync(loaderPath, 'utf8').replace('keepAfterMs = 10_000', 'keepAfterMs = 1');
   writeFileSync(join(folder, 'dist/load-program.cjs'), loader);
   writeFileSync(join(folder, 'other.cjs'), "console.log('naïve – 日本'); setTimeout(() => {}, 100);");
   const script = `require('${folder}/dist/load-program.cjs'); require('${folder}/other.cjs');`;
@@ -85,8 +85,8 @@ t.test('errors still have a stack trace if the source line tables are missing', 
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-program-'));
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   mkdirSync(join(folder, 'dist'));
-  const stacks = readFileSync(join(source, '../stacks.mjs'), 'utf8');
-  writeFileSync(join(folder, 'dist/main.mjs'), `${stacks}\nconsole.log(new Error('here').stack);`);
+  const stacksSource = readFileSync(join(loaderPath, '../stacks.mjs'), 'utf8');
+  writeFileSync(join(folder, 'dist/main.mjs'), `${stacksSource}\nconsole.log(new Error('here').stack);`);
   const { stdout } = spawnSync(process.execPath, [join(folder, 'dist/main.mjs')], { encoding: 'utf8' });
   t.match(stdout, /^Error: here\n +at file:.*main\.mjs:\d+\n/);
 });

@@ -37,21 +37,21 @@ t.test('a target is a kubectl-style object reference or a component name', async
 });
 
 t.test('times are ages, times of day in UTC, or full timestamps', async (t) => {
-  const since = (text: string) => new Date(filterFor({ since: text }).sinceMs).toISOString();
-  t.equal(since('1h30m'), '2026-01-31T10:30:00.000Z');
-  t.equal(since('11:59:01.5'), '2026-01-31T11:59:01.500Z');
-  t.equal(since('23:00'), '2026-01-30T23:00:00.000Z');
-  t.equal(since('2026-01-31T10:00:00+02:00'), '2026-01-31T08:00:00.000Z');
+  const parseSince = (text: string) => new Date(filterFor({ since: text }).sinceMs).toISOString();
+  t.equal(parseSince('1h30m'), '2026-01-31T10:30:00.000Z');
+  t.equal(parseSince('11:59:01.5'), '2026-01-31T11:59:01.500Z');
+  t.equal(parseSince('23:00'), '2026-01-30T23:00:00.000Z');
+  t.equal(parseSince('2026-01-31T10:00:00+02:00'), '2026-01-31T08:00:00.000Z');
   t.equal(buildLogFilter({ target: 'web' }, nowMs, 'shop').namespace, 'shop');
-  t.equal(since('1d'), '2026-01-30T12:00:00.000Z');
-  t.equal(since('1w1d12h'), since('2026-01-23'));
-  t.equal(since('9:05'), since('2026-01-31 09:05'));
+  t.equal(parseSince('1d'), '2026-01-30T12:00:00.000Z');
+  t.equal(parseSince('1w1d12h'), parseSince('2026-01-23'));
+  t.equal(parseSince('9:05'), parseSince('2026-01-31 09:05'));
   for (const start of ['11:58', '5m', '23:00'])
     t.equal(filterFor({ since: start, until: '12:03' }).untilMs, nowMs + 180_000);
   t.equal(filterFor({ until: '12:03' }).untilMs, nowMs + 180_000);
   t.throws(() => filterFor({ since: '11:30', until: '11:00' }), /is before/);
   for (const text of ['', 'd', '2026-02-30T00:00:00Z', '5', '-5m', '25:00', 'yesterday'])
-    t.throws(() => since(text), /--since needs/);
+    t.throws(() => parseSince(text), /--since needs/);
   t.throws(() => filterFor({ since: '1m', until: '5m' }), /is before/);
 });
 
@@ -60,11 +60,11 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const startMs = world.clock.nowMs();
-  const stored: LogLine[] = [];
+  const storedLines: LogLine[] = [];
   const addLine = (textOrFields: string | Partial<LogLine>) => {
     const source = { namespace: 'shop', pod: 'web-1', container: 'main' };
     const fields = typeof textOrFields === 'string' ? { text: textOrFields } : textOrFields;
-    stored.push({ timeMs: startMs + stored.length, text: '', ...source, ...fields });
+    storedLines.push({ timeMs: startMs + storedLines.length, text: '', ...source, ...fields });
   };
   texts.forEach(addLine);
   const history = { gaps: [] as Gap[], failure: undefined as Error | undefined, delayMs: 0 };
@@ -76,7 +76,7 @@ function setUpCommand(texts: readonly (string | Partial<LogLine>)[]) {
       query.owner === undefined &&
       fields.every((name) => query[name] === undefined || query[name] === line[name]) &&
       line.text.includes(query.grep ?? '');
-    const matchingLines = stored.filter(matches);
+    const matchingLines = storedLines.filter(matches);
     const limit = Math.min(query.limit ?? 3, 3);
     const startIndex = Number(query.after ?? Math.max(0, Number(query.before ?? matchingLines.length) - limit));
     const lines = matchingLines.slice(startIndex, Math.min(startIndex + limit, Number(query.before ?? matchingLines.length)));
@@ -180,9 +180,9 @@ t.test('the parts of a long line are joined or marked', async (t) => {
     ['text', /a \[continues\]\n.* a\n$/],
     ['json', /"partial":true/],
   ] as const) {
-    const written: Uint8Array[] = [];
+    const writtenChunks: Uint8Array[] = [];
     const terminal = {
-      write: (bytes: Uint8Array) => void written.push(bytes),
+      write: (bytes: Uint8Array) => void writtenChunks.push(bytes),
       print: () => {},
       progress: () => {},
       colour: false,
@@ -191,6 +191,6 @@ t.test('the parts of a long line are joined or marked', async (t) => {
       { line: { ...part, partial: true } },
       { line: part },
     ]);
-    t.match(Buffer.concat(written).toString(), expected);
+    t.match(Buffer.concat(writtenChunks).toString(), expected);
   }
 });

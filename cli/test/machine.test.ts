@@ -21,7 +21,7 @@ interface MachineProblems {
 }
 
 /** Returns the result of the search on a machine with these problems, and the attempts that it made. */
-async function search({ networkProblem, missingPrivileges = {}, runtimeErrors = {} }: MachineProblems, fixedPlacement?: Placement) {
+async function runSearch({ networkProblem, missingPrivileges = {}, runtimeErrors = {} }: MachineProblems, fixedPlacement?: Placement) {
   const attempts: string[] = [];
   const listOf = async (line: string | undefined) => (line === undefined ? [] : [line]);
   const machine: MachineChecks = {
@@ -38,8 +38,8 @@ async function search({ networkProblem, missingPrivileges = {}, runtimeErrors = 
 }
 
 t.test('the first runtime that starts a container is chosen', async (t) => {
-  t.match(await search({}), { placement: 'machine', ociRuntime: 'crun', attempts: { length: 1 } });
-  t.match(await search({ runtimeErrors: { crun: 'hybrid' } }, 'user-namespace'), {
+  t.match(await runSearch({}), { placement: 'machine', ociRuntime: 'crun', attempts: { length: 1 } });
+  t.match(await runSearch({ runtimeErrors: { crun: 'hybrid' } }, 'user-namespace'), {
     ociRuntime: 'runc',
     failures: [{ ociRuntime: 'crun', reason: 'hybrid' }],
   });
@@ -47,32 +47,32 @@ t.test('the first runtime that starts a container is chosen', async (t) => {
   const missing = [
     'a test container to start, but crun and runc failed (no space); built-in failed (exit code 1); try this',
   ];
-  t.hasStrict(await search({ runtimeErrors }, 'user-namespace'), { missing });
+  t.hasStrict(await runSearch({ runtimeErrors }, 'user-namespace'), { missing });
   t.strictSame(
-    propertiesOf(await search({ runtimeErrors })).missing,
+    propertiesOf(await runSearch({ runtimeErrors })).missing,
     missing,
     'a failure is reported once, although root tries two placements',
   );
 });
 
 t.test('root gets containers wherever an ordinary user would', async (t) => {
-  t.match(await search({ networkProblem: 'forwarding' }), {
+  t.match(await runSearch({ networkProblem: 'forwarding' }), {
     placement: 'namespaces',
     missingForMachine: ['forwarding'],
   });
-  t.match(await search({ missingPrivileges: { machine: 'SYS_ADMIN' } }), {
+  t.match(await runSearch({ missingPrivileges: { machine: 'SYS_ADMIN' } }), {
     placement: 'user-namespace',
     missingForMachine: ['SYS_ADMIN'],
     attempts: ['machine crun', 'user-namespace crun'],
   });
-  t.match(await search({ missingPrivileges: { machine: 'SYS_ADMIN', 'user-namespace': 'user namespaces' } }), {
+  t.match(await runSearch({ missingPrivileges: { machine: 'SYS_ADMIN', 'user-namespace': 'user namespaces' } }), {
     missing: ['SYS_ADMIN', 'or else user namespaces'],
   });
 });
 
 t.test('an existing cluster keeps its placement', async (t) => {
-  t.strictSame(await search({ networkProblem: 'forwarding' }, 'machine'), { missing: ['forwarding'], attempts: [] });
-  t.strictSame((await search({}, 'namespaces')).attempts, ['namespaces crun']);
+  t.strictSame(await runSearch({ networkProblem: 'forwarding' }, 'machine'), { missing: ['forwarding'], attempts: [] });
+  t.strictSame((await runSearch({}, 'namespaces')).attempts, ['namespaces crun']);
   const [root, user, runtime] = [{ uid: 0 }, { uid: 1000 }, 'namespace'];
   t.equal(placementOf(root, { runtime }), 'machine', 'earlier releases stored no placement');
   t.equal(placementOf(user, { runtime }), 'user-namespace');
@@ -103,13 +103,13 @@ t.test('doctor gives advice for each failed check', async (t) => {
   const containers: ContainerFacts = {
     placement: 'user-namespace',
     ociRuntime: 'built-in',
-    working: ['built-in'],
+    workingRuntimes: ['built-in'],
     failures: [{ ociRuntime: 'crun', reason: 'hybrid' }],
     missingForMachine: ['forwarding'],
     conditions: [falseCondition('ResourceLimits'), falseCondition('NetworkPolicies')],
     userNamespaces: false,
     terminalProblem: 'exit code 127',
-    singleId: 'install newuidmap',
+    singleIdAdvice: 'install newuidmap',
     cpuLimitsRequirement: 'you have a group',
     outboundProblem: '',
     translatesAddresses: false,

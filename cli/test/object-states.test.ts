@@ -8,7 +8,7 @@ import t from 'tap';
 import { formatObjectHistory } from '../src/actions/trace/history-lines.js';
 import { explainLatestRevision } from '../src/actions/trace/trace-object.js';
 import { describeRevisions } from '../src/features/trace/object-history.js';
-import { statesOf } from '../src/features/trace/object-states.js';
+import { reconstructStates } from '../src/features/trace/object-states.js';
 
 const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const traceId = 'a'.repeat(32);
@@ -39,7 +39,7 @@ async function readStates(records: ChangeRecord[], etcdRevisions?: readonly (rea
     read: async (revision = 0) => kvs.findLast(({ modRevision }) => modRevision <= revision),
   };
   const currentEntry = etcdRevisions === null ? null : kvs.at(-1);
-  return statesOf({ recordedRevisions: { records, hasOlder: false }, currentEntry, store });
+  return reconstructStates({ recordedRevisions: { records, hasOlder: false }, currentEntry, store });
 }
 
 const linesOf = ({ states }: Awaited<ReturnType<typeof readStates>>, spans: SpanRecord[] = []) =>
@@ -109,8 +109,8 @@ t.test('a failover names its root cause, and a binding names the custom schedule
       error: '',
     };
   });
-  const traced = (id: number) => ({ trace: `00-${traceId}-${spanId(id)}-01` });
-  const objectStates = await readStates([makeRecord(1, 0, traced(4)), makeRecord(2, 1, traced(6))]);
+  const withTrace = (id: number) => ({ trace: `00-${traceId}-${spanId(id)}-01` });
+  const objectStates = await readStates([makeRecord(1, 0, withTrace(4)), makeRecord(2, 1, withTrace(6))]);
   t.strictSame(linesOf(objectStates, spans), [
     '1 00:00:01.001 kubectl created',
     'controller-manager-0: reconcile replicaset, after pods default/old changed',

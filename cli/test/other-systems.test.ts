@@ -3,13 +3,13 @@ import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
-const url = (path: string) => new URL(path, import.meta.url).href;
-const cliPath = fileURLToPath(url('../../../dist/kubelab.mjs'));
+const resolveUrl = (path: string) => new URL(path, import.meta.url).href;
+const cliPath = fileURLToPath(resolveUrl('../../../dist/kubelab.mjs'));
 
 /** Runs Node.js with the simulated limitations of macOS or Windows. */
 function runOn(system: 'darwin' | 'win32', ...args: readonly string[]) {
   const env = { ...process.env, SIMULATED_SYSTEM: system };
-  return spawnSync(process.execPath, ['--import', url('./simulated-system.js'), ...args], {
+  return spawnSync(process.execPath, ['--import', resolveUrl('./simulated-system.js'), ...args], {
     encoding: 'utf8',
     env,
   });
@@ -34,7 +34,7 @@ t.test('startCluster() with simulated nodes works on simulated macOS and Windows
       '--input-type=module',
       '-e',
       startClusterScript,
-      url('../../../dist/library.mjs'),
+      resolveUrl('../../../dist/library.mjs'),
       directory,
     );
     t.match(stdout, output, stderr || system);

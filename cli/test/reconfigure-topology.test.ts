@@ -29,12 +29,12 @@ const phasesOf = ({ own = {} }: ClusterOptions) =>
 
 t.test('a new instance gets the lowest free number, and a removed one loses its settings', async (t) => {
   const { cluster: duringRemoval } = beginChange(baseCluster, { action: 'remove', name: 'node-1', force: false });
-  const smaller = completePhase(duringRemoval, 'node-1');
+  const afterRemoval = completePhase(duringRemoval, 'node-1');
   t.strictSame(
-    [smaller.nodes, instanceNames(smaller, 'kube-proxy'), smaller.own],
+    [afterRemoval.nodes, instanceNames(afterRemoval, 'kube-proxy'), afterRemoval.own],
     [1, ['kube-proxy-2'], undefined],
   );
-  t.strictSame(beginChange(smaller, parseAddition('node')).names, ['node-1']);
+  t.strictSame(beginChange(afterRemoval, parseAddition('node')).names, ['node-1']);
   t.strictSame(beginChange(duringRemoval, parseAddition('node')).names, ['node-3']);
   t.throws(() => beginChange(duringRemoval, { action: 'remove', name: 'node-2', force: true }), /the last node/);
 });
@@ -115,7 +115,7 @@ t.test('an omitted kind can be added back', async (t) => {
 t.test('cluster.json keeps the topology, and has format 1 if the topology is unchanged', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('machine');
-  const stored = async (cluster: ClusterOptions) => {
+  const writeAndRead = async (cluster: ClusterOptions) => {
     await world.disk.makeDirectory('/d');
     await writeCluster(world, cluster);
     const { format } = JSON.parse(Buffer.from(await world.disk.readFile('/d/cluster.json')).toString());
@@ -126,7 +126,7 @@ t.test('cluster.json keeps the topology, and has format 1 if the topology is unc
     parseAddition('node', { memory: '1Gi', label: ['a=b'], taint: ['c:NoSchedule'] }),
   );
   const { cluster } = beginChange(nodeAddition.cluster, parseAddition('scheduler', { program: 'mine' }, ['--v=2']));
-  const results = stored(baseCluster).then(async (baseResult) => [baseResult, await stored(cluster)]);
+  const results = writeAndRead(baseCluster).then(async (baseResult) => [baseResult, await writeAndRead(cluster)]);
   await simulation.run({ untilMs: 10_000 });
   const [first, changedResult] = await results;
   t.strictSame([first?.format, changedResult?.format], [1, 2]);
@@ -157,8 +157,8 @@ t.test('in an existing cluster, --config marks etcd members and nodes as joining
   t.strictSame(phasesOf(grownCluster), ['etcd-raft-3 joining', 'etcd-raft-4 joining', 'node-2 leaving']);
   t.strictSame([grownCluster.own?.['etcd-raft-0'], instanceNames(grownCluster, 'dns').length], [{ joins: true }, 2]);
   t.strictSame(withConfig(grownCluster, parseConfig('members: 5\nnodes: 1'), true), grownCluster);
-  const shrunk = withConfig(baseCluster, parseConfig('members: 1'), true);
-  t.strictSame(phasesOf(shrunk), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);
+  const shrunkCluster = withConfig(baseCluster, parseConfig('members: 1'), true);
+  t.strictSame(phasesOf(shrunkCluster), ['etcd-raft-1 leaving', 'etcd-raft-2 leaving']);
 });
 
 t.test('errors in a --config file are reported with their line', async (t) => {

@@ -1,6 +1,6 @@
 // Tests the repair advice and the health summary that `kubelab status` prints for failed components.
 
-import { type ComponentStatus, dockerAdvice, unfinishedChange } from '@kubelab/supervisor/control';
+import { type ComponentStatus, dockerAdvice, unfinishedChangeAdvice } from '@kubelab/supervisor/control';
 import { parseInstanceName } from '@kubelab/topology';
 import t from 'tap';
 import { assessHealth } from '../src/features/lifecycle/health.js';
@@ -17,7 +17,7 @@ const dataLost = { state: 'starting', role: 'lost' } as const;
  * Returns the statuses of all components. Those named in `overrides` default to stopped, and the rest are
  * healthy.
  */
-function statuses(overrides: StatusOverrides): ComponentStatus[] {
+function makeStatuses(overrides: StatusOverrides): ComponentStatus[] {
   return componentNames.map((name) => ({
     name,
     kind: parseInstanceName(name)?.description.kind ?? 'etcd-raft',
@@ -34,7 +34,7 @@ function statuses(overrides: StatusOverrides): ComponentStatus[] {
   }));
 }
 
-const remediesFor = (overrides: StatusOverrides): string[] => remediesOf(statuses(overrides));
+const remediesFor = (overrides: StatusOverrides): string[] => remediesOf(makeStatuses(overrides));
 
 const dockerCommandsFor = (overrides: StatusOverrides): string[][] =>
   remediesFor(overrides).map((line) => line.match(/docker compose [^']+/g) ?? []);
@@ -61,8 +61,8 @@ t.test("after a node's machine container was recreated, one command repairs ever
 });
 
 t.test('paused containers and unfinished changes get separate lines of advice', async (t) => {
-  const overrides = { ...failedContainers('frozen', 'node-1'), 'node-2': { needsDocker: unfinishedChange } };
-  t.strictSame(remediesFor(overrides), [dockerAdvice('node-1', 'frozen', componentNames), unfinishedChange]);
+  const overrides = { ...failedContainers('frozen', 'node-1'), 'node-2': { needsDocker: unfinishedChangeAdvice } };
+  t.strictSame(remediesFor(overrides), [dockerAdvice('node-1', 'frozen', componentNames), unfinishedChangeAdvice]);
 });
 
 t.test('the remedy for lost data depends on the quorum', async (t) => {
@@ -89,7 +89,7 @@ t.test('the error of a member process is shown only while it restarts', async (t
 t.test(
   'a member without data does not count for the quorum; no `kubelab start` hint for a container',
   async (t) => {
-    const components = statuses({ 'etcd-raft-1': dataLost, ...failedContainers('gone', 'etcd-raft-2') });
+    const components = makeStatuses({ 'etcd-raft-1': dataLost, ...failedContainers('gone', 'etcd-raft-2') });
     t.strictSame(assessHealth({ ready: false, components }, false), {
       health: 'noMajority',
       text: 'is not serving: etcd has no quorum (it needs 2 of 3 members, and has 1)',
@@ -99,7 +99,7 @@ t.test(
 
 t.test('a busy node does not mask a lost quorum, and a busy etcd member counts as present', async (t) => {
   const busyStatus = { state: 'unresponsive', mayBeBusy: true } as const;
-  const healthFor = (overrides: StatusOverrides) => assessHealth({ ready: false, components: statuses(overrides) }, false);
+  const healthFor = (overrides: StatusOverrides) => assessHealth({ ready: false, components: makeStatuses(overrides) }, false);
   t.equal(healthFor({ 'etcd-raft-0': {}, 'etcd-raft-1': {}, 'node-1': busyStatus }).health, 'noMajority');
   t.match(healthFor({ 'etcd-raft-0': {}, 'etcd-raft-1': busyStatus }).text, 'etcd-raft-1 may only be busy');
 });

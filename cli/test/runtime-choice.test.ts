@@ -34,7 +34,7 @@ t.test('the runtime comes from the flags or the existing cluster, and conflicts 
 });
 
 t.test('a new cluster runs pods as containers if possible, and otherwise as processes', async (t) => {
-  const unavailable: string[] = [];
+  const unavailableFeatures: string[] = [];
   const containerSupport = { placement: 'namespaces', ociRuntime: 'runc' } as const;
   const choose = (
     flags: Parameters<typeof resolveRuntime>[0],
@@ -46,16 +46,16 @@ t.test('a new cluster runs pods as containers if possible, and otherwise as proc
       { previousOptions: undefined, nodes: 2, ...cluster },
       {
         checkContainers: async () => (missing.length === 0 ? containerSupport : { missing }),
-        onUnavailable: (feature) => unavailable.push(feature),
+        onUnavailable: (feature) => unavailableFeatures.push(feature),
       },
     );
   t.strictSame(await choose({}, {}), { runtime: 'namespace', ...containerSupport });
   t.strictSame(await choose({ runtime: 'process' }, {}), { runtime: 'process' });
   t.strictSame(await choose({}, { previousOptions: {} }), { runtime: 'process' }, 'old clusters keep processes');
   t.strictSame(await choose({}, { nodes: 0 }), { runtime: 'process' }, 'no node runs pods');
-  t.strictSame(unavailable, []);
+  t.strictSame(unavailableFeatures, []);
   t.strictSame(await choose({}, {}, 'a setting', 'a program'), { runtime: 'process' });
-  t.strictSame(unavailable, ['containers (pods run as host processes)']);
+  t.strictSame(unavailableFeatures, ['containers (pods run as host processes)']);
   for (const previousOptions of [undefined, { runtime: 'namespace' }] as const)
     await t.rejects(
       choose(previousOptions === undefined ? { runtime: 'namespace' } : {}, { previousOptions }, 'a setting'),

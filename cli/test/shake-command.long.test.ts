@@ -13,7 +13,7 @@ import type { Report } from '../src/features/shake/contract.js';
 const examplesFolder = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
 const cliPath = fileURLToPath(new URL('../../../dist/kubelab.mjs', import.meta.url));
 const nodePath = shellQuote(process.execPath);
-const shake = 'kubelab shake --crds crds.yaml --no-controllers --no-scheduler --patience 1s';
+const shakeCommand = 'kubelab shake --crds crds.yaml --no-controllers --no-scheduler --patience 1s';
 const timeout = 450_000;
 const crdHeader =
   'apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata: {name: shops.example.com}';
@@ -90,7 +90,7 @@ t.test(
   async (t) => {
     const operator = `${nodePath} ${quotedPath("it's elected.mjs")} state-in-memory '--kubeconfig={kubeconfig}'`;
     const shakeResult = await runShell(
-      `${shake} --steps 1 --kinds restart -o json --junit ${quotedPath('out/shake.xml')} shop.yaml -- ${operator}`,
+      `${shakeCommand} --steps 1 --kinds restart -o json --junit ${quotedPath('out/shake.xml')} shop.yaml -- ${operator}`,
     );
     t.equal(shakeResult.code, 1, shakeResult.stderr);
     const { findings }: Report = JSON.parse(shakeResult.stdout);
@@ -108,7 +108,7 @@ t.test(
   { timeout },
   async (t) => {
     const { code, stdout, stderr } = await runShell(
-      `${shake.replace('crds.yaml', quotedPath('config/crd'))} --kinds down --jobs 2 --verbose ${quotedPath('v2.yaml')} \
+      `${shakeCommand.replace('crds.yaml', quotedPath('config/crd'))} --kinds down --jobs 2 --verbose ${quotedPath('v2.yaml')} \
       -- ${nodePath} ${quotedPath('hooked.mjs')} {webhook-port}`,
     );
     t.equal(code, 0, code === 0 ? '' : stdout + stderr);
@@ -118,7 +118,7 @@ t.test(
 );
 
 t.test('an operator that never settles is reported even without a fault', { timeout }, async (t) => {
-  t.match(await runShell(`${shake} shop.yaml -- ${nodePath} dist/shop.js status-loop`), {
+  t.match(await runShell(`${shakeCommand} shop.yaml -- ${nodePath} dist/shop.js status-loop`), {
     code: 1,
     stdout: /no faults\n.*\n.*does not settle: .*books changes in \.status\.checkedAt/,
   });
@@ -132,16 +132,16 @@ t.test('the exit code is 2 for invalid input or an operator that cannot start', 
     [`${quotedPath('typo.yaml')} -- ${nodePath} dist/shop.js`]: /fails without faults: line 2, .* no kind 'shoop'/,
   };
   for (const [args, stderr] of Object.entries(errorsByArguments))
-    t.match(await runShell(`${shake} ${args}`), { code: 2, stderr }, args);
+    t.match(await runShell(`${shakeCommand} ${args}`), { code: 2, stderr }, args);
 });
 
 t.test('Ctrl-C leaves no process and no folder', { timeout }, async (t) => {
-  const started = /pid (\d+)\n/;
+  const pidPattern = /pid (\d+)\n/;
   const { code, stderr } = await runShell(
-    `${shake} --verbose --directory ${quotedPath('clusters')} shop.yaml -- sh -c 'echo pid $$; exec sleep 600'`,
-    started,
+    `${shakeCommand} --verbose --directory ${quotedPath('clusters')} shop.yaml -- sh -c 'echo pid $$; exec sleep 600'`,
+    pidPattern,
   );
   t.equal(code, 130);
-  t.throws(() => process.kill(Number(started.exec(stderr)?.[1]), 0), { code: 'ESRCH' });
+  t.throws(() => process.kill(Number(pidPattern.exec(stderr)?.[1]), 0), { code: 'ESRCH' });
   t.strictSame(readdirSync(join(folder, 'clusters')), []);
 });

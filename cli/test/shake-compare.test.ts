@@ -22,14 +22,14 @@ function findDifferences(
   return baseline.findDifferences(actualEntries, 2, plan).map(({ text }) => text.replaceAll('configmaps/default/', ''));
 }
 
-const uid = (digit: number) => `0000000${digit}-0000-0000-0000-000000000000`;
+const makeUid = (digit: number) => `0000000${digit}-0000-0000-0000-000000000000`;
 const objectA = { name: 'a' };
 
 t.test('generated and random names, uids, times and random keys do not count as differences', async (t) => {
   const scenario = (digit: number) => [
-    change(1, { name: `web-abcd${digit}`, generateName: 'web-', uid: uid(digit) }),
+    change(1, { name: `web-abcd${digit}`, generateName: 'web-', uid: makeUid(digit) }),
     change(1, { name: `job-${digit}f` }, { data: { [`key-${digit}`]: 'x' } }),
-    change(1, objectA, { data: { child: `web-abcd${digit}`, uid: uid(digit), at: `2026-01-0${digit}T00:00:00Z` } }),
+    change(1, objectA, { data: { child: `web-abcd${digit}`, uid: makeUid(digit), at: `2026-01-0${digit}T00:00:00Z` } }),
   ];
   t.strictSame(findDifferences(scenario), []);
   t.strictSame(findDifferences(scenario, [...scenario(3), change(2, { name: 'job-77' })]), [
@@ -50,10 +50,10 @@ t.test('generated names are distinguished by their owners', async (t) => {
 
 t.test('a reference to the uid of a deleted object with the same name is reported', async (t) => {
   const scenario = (digit: number, referencedDigit = digit + 5) => [
-    change(1, { ...objectA, uid: uid(digit) }),
-    change(2, { ...objectA, uid: uid(digit) }, {}, 'DELETED'),
-    change(2, { ...objectA, uid: uid(digit + 5) }),
-    change(2, { name: 'b' }, { owner: uid(referencedDigit) }),
+    change(1, { ...objectA, uid: makeUid(digit) }),
+    change(2, { ...objectA, uid: makeUid(digit) }, {}, 'DELETED'),
+    change(2, { ...objectA, uid: makeUid(digit + 5) }),
+    change(2, { name: 'b' }, { owner: makeUid(referencedDigit) }),
   ];
   t.strictSame(findDifferences(scenario, scenario(3, 3)), [
     'b .owner is "<uid of a deleted a>" instead of "<uid of a>"',
@@ -61,18 +61,18 @@ t.test('a reference to the uid of a deleted object with the same name is reporte
 });
 
 t.test('a random value must be present, equal its copies, and not change', async (t) => {
-  const secret = (digit: number) => ({ key: `secret${digit}` });
-  const scenario = (digit: number, copy: object = secret(digit)) => [
-    change(2, objectA, secret(digit)),
+  const secretFields = (digit: number) => ({ key: `secret${digit}` });
+  const scenario = (digit: number, copy: object = secretFields(digit)) => [
+    change(2, objectA, secretFields(digit)),
     change(2, { name: 'b' }, copy),
   ];
   t.strictSame(findDifferences(scenario), []);
   t.strictSame(findDifferences(scenario, scenario(3, {})), ['b .key is absent']);
-  t.strictSame(findDifferences(scenario, scenario(3, secret(4))), [
+  t.strictSame(findDifferences(scenario, scenario(3, secretFields(4))), [
     'b .key differs from a .key; without faults they are equal',
   ]);
-  const unchangedScenario = (digit: number) => [change(1, objectA, secret(digit))];
-  t.match(findDifferences(unchangedScenario, [...unchangedScenario(3), change(2, objectA, secret(4), 'MODIFIED')]), [
+  const unchangedScenario = (digit: number) => [change(1, objectA, secretFields(digit))];
+  t.match(findDifferences(unchangedScenario, [...unchangedScenario(3), change(2, objectA, secretFields(4), 'MODIFIED')]), [
     /^a \.key has a new value/,
   ]);
 });

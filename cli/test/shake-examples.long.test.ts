@@ -17,12 +17,12 @@ import { stagesOf } from '../src/features/shake/stages.js';
 
 const directory = fileURLToPath(new URL('../../../examples/shake', import.meta.url));
 const world = createRealWorld({ host: 'test' });
-const table = readFileSync(join(directory, 'README.md'), 'utf8');
+const readme = readFileSync(join(directory, 'README.md'), 'utf8');
 /**
  * The README's table of bugs. Each match captures the operator, the bug's name, and the fault plan that
  * exposes the bug.
  */
-const bugRows = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|.*\| `(step .*)` \|$/gm)];
+const bugRows = [...readme.matchAll(/^\| (\w+) \| `([\w-]+)` \|.*\| `(step .*)` \|$/gm)];
 const operatorCommands = { shop: [process.execPath, 'dist/shop.js'], team: ['python3', 'team.py'] };
 /** The difference that each bug must cause. */
 const symptoms: Readonly<Record<string, RegExp>> = {
@@ -40,7 +40,7 @@ const symptoms: Readonly<Record<string, RegExp>> = {
   'no-resync': /kube-public\/red is missing/,
 };
 
-function settingsOf(command: readonly string[], idleTimeoutMs: number): RunSettings {
+function makeSettings(command: readonly string[], idleTimeoutMs: number): RunSettings {
   return {
     world,
     signal: new AbortController().signal,
@@ -80,7 +80,7 @@ for (const [operator, command] of Object.entries(operatorCommands))
       // Without faults, all variants of the operator behave the same.
       let baseline = new Baseline(stages, [], builtInIgnores);
       while (baseline.runs.length < 2) {
-        const run = await runInNewCluster(settingsOf(command, 2_000), { baseline });
+        const run = await runInNewCluster(makeSettings(command, 2_000), { baseline });
         baseline = new Baseline(stages, [...baseline.runs, run], builtInIgnores);
       }
       const derivedPlans = derivePlans(baseline).map(planText);
@@ -88,16 +88,16 @@ for (const [operator, command] of Object.entries(operatorCommands))
         const plan = parsePlan(planName);
         assert(plan !== undefined, planName);
         t.ok(derivedPlans.includes(planName), `${planName} is derived`);
-        const [wrong, correctRun] = await Promise.all([
-          runInNewCluster(settingsOf([...command, bug], 2_000), { baseline, plan }),
-          runInNewCluster(settingsOf(command, 20_000), { baseline, plan }),
+        const [buggyRun, correctRun] = await Promise.all([
+          runInNewCluster(makeSettings([...command, bug], 2_000), { baseline, plan }),
+          runInNewCluster(makeSettings(command, 20_000), { baseline, plan }),
         ]);
         t.match(
-          wrong.differences.map((difference) => difference.text).join('\n'),
+          buggyRun.differences.map((difference) => difference.text).join('\n'),
           symptoms[bug],
           bug,
         );
-        t.strictSame([wrong.hasFired, correctRun.hasFired, correctRun.differences], [true, true, []], planName);
+        t.strictSame([buggyRun.hasFired, correctRun.hasFired, correctRun.differences], [true, true, []], planName);
       }
     },
   );

@@ -23,7 +23,7 @@ export function simulatedHost(context: WireContext): CommandHost {
     world: context.world,
     terminal: { print: () => {}, write: () => {}, progress: () => {}, colour: false },
     resolvePath: (path) => path,
-    wireContext: () => context,
+    createWireContext: () => context,
     onInterrupt: () => {},
   };
 }

@@ -1,6 +1,6 @@
 import type { Terminal } from '@kubelab/terminal';
 import t from 'tap';
-import { statusTable } from '../src/actions/component-text.js';
+import { formatStatusTable } from '../src/actions/component-text.js';
 
 const terminal: Terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 
@@ -10,7 +10,7 @@ t.test('`kubelab status` shows the values of running components, and dashes for 
     lastError: null,
     certificateExpired: null,
   };
-  const lines = statusTable(terminal, [
+  const lines = formatStatusTable(terminal, [
     { ...commonFields, name: 'a', state: 'running', role: 'leader', pid: 7, memoryBytes: 2 ** 20 },
     { ...commonFields, name: 'b', state: 'stopped', role: '', pid: null, memoryBytes: null },
     { ...commonFields, name: 'c', state: 'starting', role: 'lost', pid: 7, memoryBytes: null },

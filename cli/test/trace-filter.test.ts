@@ -114,13 +114,13 @@ t.test('--about selects the requests, keys and watch events of one object', asyn
 
 t.test('messages of history-0 and reads by the CLI are hidden unless a filter selects them', async (t) => {
   const routineMessages = new RoutineMessages();
-  const sent = (from: string, to: string, kind: string) => ({ ...makeMessage(kind, ''), from, to });
+  const makeMessageBetween = (from: string, to: string, kind: string) => ({ ...makeMessage(kind, ''), from, to });
   const observerMessages = [
-    sent('kubelab-trace', 'etcd-raft-0', 'store.range'),
-    sent('apiserver-0', 'kubelab', 'GET ok'),
-    sent('kubelab', 'history-0', 'history.logs'),
-    sent('history-0', 'apiserver-1', 'POST'),
-    sent('node-1', 'history-0', 'kubelet.logs'),
+    makeMessageBetween('kubelab-trace', 'etcd-raft-0', 'store.range'),
+    makeMessageBetween('apiserver-0', 'kubelab', 'GET ok'),
+    makeMessageBetween('kubelab', 'history-0', 'history.logs'),
+    makeMessageBetween('history-0', 'apiserver-1', 'POST'),
+    makeMessageBetween('node-1', 'history-0', 'kubelet.logs'),
   ];
   for (const entry of observerMessages) {
     const name = `${entry.from} > ${entry.to}`;
@@ -129,13 +129,13 @@ t.test('messages of history-0 and reads by the CLI are hidden unless a filter se
     t.notOk(routineMessages.hides(entry, { all: false, kind: entry.kind }), name);
     t.notOk(routineMessages.hides(entry, { all: false, from: entry.from, to: entry.to }), name);
   }
-  t.ok(routineMessages.hides(sent('node-1', 'history-0', 'kubelet.logs'), { all: false, from: 'node-1' }));
+  t.ok(routineMessages.hides(makeMessageBetween('node-1', 'history-0', 'kubelet.logs'), { all: false, from: 'node-1' }));
   t.notOk(
-    routineMessages.hides(sent('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }),
+    routineMessages.hides(makeMessageBetween('kubelab-trace', 'apiserver-0', 'PATCH'), { all: false }),
     'a write by a kubelab command is shown',
   );
   t.notOk(
-    routineMessages.hides(sent('client', 'apiserver-0', 'GET /api/v1/pods'), { all: false }),
+    routineMessages.hides(makeMessageBetween('client', 'apiserver-0', 'GET /api/v1/pods'), { all: false }),
     "kubectl's reads are shown",
   );
 });

@@ -75,13 +75,13 @@ t.test("a restarted sender's earlier messages come from the receiver, and the ga
     logs,
     records: mergeLogs(logs, []),
     missingComponents: [],
-    stored: { records: [], isTruncated: false },
+    storedMessages: { records: [], isTruncated: false },
   };
   t.strictSame(keysOf(pastMessages.records), [1, 2]);
   const filter = { all: true, follow: false, output: 'text' } as const;
   t.match(describeGaps(pastMessages, filter, 0).join(), 'before 00:00:05 are missing');
   t.strictSame(describeGaps(pastMessages, filter, 6_000), [], 'the gap is before the shown messages');
-  t.match(describeGaps({ ...pastMessages, stored: undefined }, filter, 6_000).join(), 'without history-0');
+  t.match(describeGaps({ ...pastMessages, storedMessages: undefined }, filter, 6_000).join(), 'without history-0');
 });
 
 t.test("with --follow, a disconnected sender's unreported messages are shown exactly once", async (t) => {
@@ -98,11 +98,11 @@ t.test("gaps in a dead sender's messages and between election terms are reported
     logs: new Map([['a-1', { records: [], sinceMs: 5_000, hasDropped: true }]]),
     records,
     missingComponents: [{ name: 'a-0', reason: 'down' }] as const,
-    stored: { records, isTruncated: false },
+    storedMessages: { records, isTruncated: false },
   };
   const filter = { all: true, follow: false, output: 'text' } as const;
   t.match(describeGaps(pastMessages, { ...filter, from: 'a-0' }, 0).join(), 'before 00:00:05 are missing');
   t.match(describeGaps(pastMessages, { ...filter, kind: 'RequestVote' }, 0).join(), /for term 2, terms 5 to 7$/);
   t.notMatch(describeGaps(pastMessages, { ...filter, kind: 'RequestVote', from: 'a-0' }, 0).join(), 'term');
-  t.match(describeGaps({ ...pastMessages, stored: undefined }, filter, 0)[0], 'that peers recorded');
+  t.match(describeGaps({ ...pastMessages, storedMessages: undefined }, filter, 0)[0], 'that peers recorded');
 });

@@ -16,17 +16,17 @@ const traceStartMs = Date.UTC(2026, 0, 1);
 /**
  * Creates a span. A parent ID of 0 means no parent, and times are milliseconds since the start of the trace.
  */
-function span(
+function makeSpan(
   [id, parentId]: readonly [number, number],
   [instance, name, objectName]: readonly [string, string, string?],
   [startMs, endMs]: readonly [number, number],
   attributes: SpanRecord['attributes'] = {},
 ): SpanRecord {
-  const spanId = (n: number) => (n === 0 ? '' : n.toString(16).padStart(16, '0'));
+  const formatSpanId = (n: number) => (n === 0 ? '' : n.toString(16).padStart(16, '0'));
   return {
     traceId,
-    spanId: spanId(id),
-    parentSpanId: spanId(parentId),
+    spanId: formatSpanId(id),
+    parentSpanId: formatSpanId(parentId),
     name,
     kind: 'internal',
     component: instance.replace(/-\d$/, ''),
@@ -42,26 +42,26 @@ function span(
 const requestAttributes = { 'http.request.method': 'PATCH', 'enduser.id': 'system:node:node-1' };
 /** The trace of a pod update, from the user's PATCH to the kubelet's status update. */
 const spans = [
-  span([1, 0], ['apiserver-0', 'PATCH pods'], [0, 20], { ...requestAttributes, 'enduser.id': 'kubernetes-admin' }),
-  span([2, 1], ['apiserver-0', 'store txn'], [10, 20], {
+  makeSpan([1, 0], ['apiserver-0', 'PATCH pods'], [0, 20], { ...requestAttributes, 'enduser.id': 'kubernetes-admin' }),
+  makeSpan([2, 1], ['apiserver-0', 'store txn'], [10, 20], {
     'kubelab.store.key': '/registry/core/pods/default/web',
   }),
-  span([3, 2], ['apiserver-0', 'watch pods', 'default/web'], [20, 21]),
-  span([4, 3], ['node-1', 'reconcile kubelet', 'default/web'], [30, 500]),
-  span([5, 4], ['node-1', 'container start', 'web'], [50, 450]),
-  span([6, 4], ['node-1', 'look at disk'], [31, 32]),
-  span([7, 4], ['apiserver-0', 'PATCH pods/status'], [460, 490], requestAttributes),
-  span([8, 7], ['apiserver-0', 'store txn'], [470, 490], {
+  makeSpan([3, 2], ['apiserver-0', 'watch pods', 'default/web'], [20, 21]),
+  makeSpan([4, 3], ['node-1', 'reconcile kubelet', 'default/web'], [30, 500]),
+  makeSpan([5, 4], ['node-1', 'container start', 'web'], [50, 450]),
+  makeSpan([6, 4], ['node-1', 'look at disk'], [31, 32]),
+  makeSpan([7, 4], ['apiserver-0', 'PATCH pods/status'], [460, 490], requestAttributes),
+  makeSpan([8, 7], ['apiserver-0', 'store txn'], [470, 490], {
     'kubelab.store.key': '/registry/core/pods/default/web',
   }),
-  span([9, 2], ['scheduler-0', 'reconcile scheduler'], [22, 24]),
+  makeSpan([9, 2], ['scheduler-0', 'reconcile scheduler'], [22, 24]),
 ];
 
 t.test('the causal path lists each step, marks slow steps, and sums the time per component', async (t) => {
   const effect = findLastEffect(spans);
   t.equal(effect?.name, 'store txn');
   if (effect === undefined) return;
-  const eventSpan = span([10, 4], ['apiserver-0', 'POST events'], [300, 455], requestAttributes);
+  const eventSpan = makeSpan([10, 4], ['apiserver-0', 'POST events'], [300, 455], requestAttributes);
   t.strictSame(formatCausalPath(terminal, 'How it came', causalPathTo([...spans, eventSpan], effect)), [
     'How it came: 490 ms in 7 steps',
     '',
@@ -79,7 +79,7 @@ t.test('the causal path lists each step, marks slow steps, and sums the time per
 
 t.test('the span tree starts at the request, shows Raft details once, and labels conflicts', async (t) => {
   const makeRaftSpan = (id: number, parentId: number, instance: string, role: string) =>
-    span([id, parentId], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
+    makeSpan([id, parentId], [instance, 'raft append+fsync'], [12, 18], { 'raft.role': role });
   const conflictMessage = 'Operation cannot be fulfilled on pods "web": the object has been modified; please';
   const allSpans = [
     ...spans.map((original) => ({
@@ -90,12 +90,12 @@ t.test('the span tree starts at the request, shows Raft details once, and labels
     makeRaftSpan(11, 2, 'etcd-raft-1', 'follower'),
     makeRaftSpan(12, 8, 'etcd-raft-0', 'leader'),
     makeRaftSpan(13, 8, 'etcd-raft-1', 'follower'),
-    { ...span([14, 99], ['node-2', 'container start', 'db'], [5, 9]), error: conflictMessage },
+    { ...makeSpan([14, 99], ['node-2', 'container start', 'db'], [5, 9]), error: conflictMessage },
   ].map((original) => ({
     ...original,
     kind: original.name === 'PATCH pods' ? ('server' as const) : original.kind,
   }));
-  t.strictSame(formatSpanTree(terminal, { spans: allSpans, silent: ['node-3'] }, false), [
+  t.strictSame(formatSpanTree(terminal, { spans: allSpans, unresponsiveNames: ['node-3'] }, false), [
     '     0.0 +    20.0 ms  apiserver-0  PATCH pods',
     '    10.0 +    10.0 ms  apiserver-0  └ store txn (etcd-raft-0 is the leader, fsync on 2 members) default/web',
     '    20.0 +     1.0 ms  apiserver-0    └ watch pods default/web',
@@ -163,11 +163,11 @@ t.test('a filter without matches suggests values that would match', async (t) =>
 });
 
 t.test('for an object, the latest revision with a known trace is explained', async (t) => {
-  const makeState = (revision: number, spanId: string, flags: string): StoredState => ({
+  const makeState = (revision: number, formatSpanId: string, flags: string): StoredState => ({
     revision,
     version: revision,
     object: {},
-    trace: `00-${traceId}-${spanId.padStart(16, '0')}-${flags}`,
+    trace: `00-${traceId}-${formatSpanId.padStart(16, '0')}-${flags}`,
   });
   const explainRevisions = (...states: readonly StoredState[]) => explainLatestRevision(terminal, states, spans).join('\n');
   t.match(explainRevisions(makeState(7, '8', '01')), /^What led to revision 7(?!.*Later revisions)/s);

@@ -39,12 +39,12 @@ t.test('the options reach the components, and later starts keep the values of om
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const flags = parseFlags('--history-mib', '64', '--history-hours', '8', '--elect-on-disconnect', 'false');
-  const stored = world.disk
+  const storedCluster = world.disk
     .makeDirectory('/data')
     .then(() => writeCluster(world, { ...baseCluster, ...chooseTuning(flags, undefined) }))
     .then(() => readCluster(world, '/data'));
   await simulation.run({ untilMs: 10_000 });
-  const secondStartTuning = chooseTuning(parseFlags('--history-hours', '9'), await stored);
+  const secondStartTuning = chooseTuning(parseFlags('--history-hours', '9'), await storedCluster);
   t.match(argsOf({ ...baseCluster, ...secondStartTuning }, 'history-0'), '--max-size 64 --max-age 9');
   t.match(argsOf({ ...baseCluster, ...secondStartTuning }, 'etcd-raft-2'), '--elect-on-disconnect false');
   t.strictSame(
@@ -58,12 +58,12 @@ t.test('strict mode reaches the components, is remembered, and can be turned off
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('cli');
   const initialCluster = { ...baseCluster, ...chooseTuning(parseFlags('--strict', '--endpoint-delay', '2s'), undefined) };
-  const stored = world.disk
+  const storedCluster = world.disk
     .makeDirectory('/data')
     .then(() => writeCluster(world, initialCluster))
     .then(() => readCluster(world, '/data'));
   await simulation.run({ untilMs: 10_000 });
-  const cluster = { ...baseCluster, ...chooseTuning(parseFlags(), await stored) };
+  const cluster = { ...baseCluster, ...chooseTuning(parseFlags(), await storedCluster) };
   for (const name of ['etcd-raft-0', 'apiserver-1', 'controller-manager-0', 'scheduler-0', 'node-1', 'dns-0'])
     t.match(argsOf(cluster, name), '--strict true', name);
   for (const name of ['kube-proxy-1', 'cloud-controller-manager-0'])

@@ -4,7 +4,7 @@ import type { ClusterStatus } from '@kubelab/supervisor/control';
 import type { Terminal } from '@kubelab/terminal';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { untilReady } from '../src/actions/lifecycle/until-ready.js';
+import { waitUntilReady } from '../src/actions/lifecycle/until-ready.js';
 
 const makeReady = (name: string) => ({
   name,
@@ -25,7 +25,7 @@ async function runUpWithFaults(faults: string[], components: object[]): Promise<
   const terminal = { progress: (line: string): void => void lines.push(line) } as Terminal;
   const readStatus = async () =>
     ({ ready: false, components: components as readonly object[] }) as ClusterStatus;
-  const result = untilReady(world, terminal, readStatus, world.clock.monotonicMs(), async () => faults).then(
+  const result = waitUntilReady(world, terminal, readStatus, world.clock.monotonicMs(), async () => faults).then(
     () => lines.filter((line) => line.startsWith('warning')).join('\n'),
     (error: Error) => `error: ${error.message}`,
   );
@@ -59,14 +59,14 @@ t.test('`up` leaves the cluster running if an active fault keeps a node down', a
 });
 
 /** Returns the output of a start on two CPUs where one of three components becomes ready every `stepMs`. */
-async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Promise<string[]> {
+async function runSlowStart({ stepMs, load }: { stepMs: number; load: number }): Promise<string[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('machine');
   const lines: string[] = [];
   const terminal = { progress: (line: string): void => void lines.push(line) } as Terminal;
-  const startedMs = world.clock.monotonicMs();
+  const startedAtMs = world.clock.monotonicMs();
   const readStatus = async () => {
-    const elapsedSteps = (world.clock.monotonicMs() - startedMs) / stepMs;
+    const elapsedSteps = (world.clock.monotonicMs() - startedAtMs) / stepMs;
     const components: readonly object[] = [1, 2, 3].map((step) => ({
       ...makeReady(`dns-${step}`),
       ready: step <= elapsedSteps,
@@ -77,7 +77,7 @@ async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Pr
     await world.disk.makeDirectory('/proc');
     await world.disk.writeFileAtomic('/proc/loadavg', `${load}.00 1.00 1.00 3/200 99\n`);
     await world.disk.writeFileAtomic('/proc/stat', 'cpu  2\ncpu0 1\ncpu1 1\n');
-    await untilReady(world, terminal, readStatus, startedMs);
+    await waitUntilReady(world, terminal, readStatus, startedAtMs);
     lines.push('done');
   };
   start().catch((error: Error) => lines.push(error.message.replace(/;.*/, '')));
@@ -87,8 +87,8 @@ async function slowStart({ stepMs, load }: { stepMs: number; load: number }): Pr
 
 t.test('`up` waits while there is progress, and longer on an overloaded machine', async (t) => {
   const overloadNotice = 'still waiting: the machine is overloaded (load 8 on 2 CPUs)';
-  t.strictSame(await slowStart({ stepMs: 100_000, load: 1 }), ['done']);
-  t.strictSame(await slowStart({ stepMs: 200_000, load: 1 }), ['not ready after 120 s']);
-  t.strictSame(await slowStart({ stepMs: 200_000, load: 8 }), [overloadNotice, 'done']);
-  t.strictSame(await slowStart({ stepMs: 600_000, load: 8 }), [overloadNotice, 'not ready after 480 s']);
+  t.strictSame(await runSlowStart({ stepMs: 100_000, load: 1 }), ['done']);
+  t.strictSame(await runSlowStart({ stepMs: 200_000, load: 1 }), ['not ready after 120 s']);
+  t.strictSame(await runSlowStart({ stepMs: 200_000, load: 8 }), [overloadNotice, 'done']);
+  t.strictSame(await runSlowStart({ stepMs: 600_000, load: 8 }), [overloadNotice, 'not ready after 480 s']);
 });

@@ -60,11 +60,11 @@ t.test('cluster.json stores the version, and uses the old format only for Kubern
 
 t.test('under Compose, --kubernetes-version is passed to the components that need it', async (t) => {
   const topology = topologyOf({ nodes: 1, containers: true, kubernetesVersion });
-  const withVersionFlag = instancesOf(topology).filter(
+  const versionedInstances = instancesOf(topology).filter(
     (instance) => peerFlagsOf(composeDeployment(topology), instance)['kubernetes-version'] === '1.36',
   );
   t.strictSame(
-    new Set(withVersionFlag.map(({ description }) => description.kind)),
+    new Set(versionedInstances.map(({ description }) => description.kind)),
     new Set(['apiserver', 'controller-manager', 'scheduler', 'kubelet']),
   );
 });

@@ -29,7 +29,7 @@ const makeBindingChange = (uid: string, user: string): Change => ({
   subresource: 'binding',
   instance: 'apiserver-0',
 });
-const scheduled = (uid: string, component: string): Event => ({
+const makeScheduledEvent = (uid: string, component: string): Event => ({
   apiVersion: 'v1',
   kind: 'Event',
   metadata: { name: 'web.1' },
@@ -40,7 +40,7 @@ const scheduled = (uid: string, component: string): Event => ({
 t.test('the history names the user who bound the pod, and ignores an earlier pod of that name', async (t) => {
   const changes = [makeBindingChange('old', 'system:kube-scheduler'), makeBindingChange('new', 'jane')];
   t.equal(
-    describeBinding({ pod: makePod(creatorEntry), events: [scheduled('new', 'somebody')], changes }),
+    describeBinding({ pod: makePod(creatorEntry), events: [makeScheduledEvent('new', 'somebody')], changes }),
     'pod lab/web was bound to node-2 by the user jane (client my-scheduler) at 2026-01-01T00:00:00.000Z',
   );
 });
@@ -53,7 +53,7 @@ t.test('without the history, the scheduler is identified from managedFields or a
     describeBinding({ pod: makePod(creatorEntry, binderEntry), events: [], changes }),
     'bound to node-2 by mine,',
   );
-  const events = [scheduled('old', 'default-scheduler'), scheduled('new', 'mine')];
+  const events = [makeScheduledEvent('old', 'default-scheduler'), makeScheduledEvent('new', 'mine')];
   t.match(describeBinding({ pod: makePod(creatorEntry), events, changes }), 'by mine, according to its Event');
 });
 

@@ -37,7 +37,7 @@ const slice: EndpointSlice = {
     },
   ],
 };
-const shop: Ingress = {
+const shopIngress: Ingress = {
   apiVersion: 'networking.k8s.io/v1',
   kind: 'Ingress',
   metadata: { name: 'shop', namespace: 'default' },
@@ -61,7 +61,7 @@ const makeIngressClass = (name: string, controller: string): IngressClass => ({
 });
 /** The default cluster state: a NetworkPolicy lets only pods with the label app=api connect to db-0. */
 const defaultObjects: ConnectionObjects = {
-  ingresses: [shop],
+  ingresses: [shopIngress],
   ingressClasses: [makeIngressClass('kubelab', 'kubelab.dev/ingress'), makeIngressClass('nginx', 'k8s.io/ingress-nginx')],
   pods: [makePod('web-0', 1), makePod('db-0', 2), makePod('old-0', 3, 'Succeeded')],
   namespaces: [],
@@ -127,7 +127,7 @@ t.test('for an Ingress, connections from the ingress controller to the backends 
     spec: { podSelector: {}, ingress: [{ from }] },
   }));
   t.match(explain(undefined, { policies }, 'ing/shop')[0], /^the ingress controller can connect to /);
-  const ingresses = [{ ...shop, spec: { ...shop.spec, ingressClassName: 'nginx' } }];
+  const ingresses = [{ ...shopIngress, spec: { ...shopIngress.spec, ingressClassName: 'nginx' } }];
   const nginxOutput = explain(undefined, { policies, ingresses }, 'ingress/shop').join('\n');
   t.match(nginxOutput, /^the ingress controller cannot connect/);
   t.throws(() => explain(undefined), /--to must be pod\/NAME:PORT/);
@@ -135,12 +135,12 @@ t.test('for an Ingress, connections from the ingress controller to the backends 
 
 t.test('the class of an Ingress may be an annotation', async (t) => {
   const annotations = { 'kubernetes.io/ingress.class': 'kubelab' };
-  const { ingressClassName: _, ...spec } = shop.spec ?? {};
-  const annotatedIngress = { ...shop, metadata: { ...shop.metadata, annotations }, spec };
-  const without = { policies: [] };
+  const { ingressClassName: _, ...spec } = shopIngress.spec ?? {};
+  const annotatedIngress = { ...shopIngress, metadata: { ...shopIngress.metadata, annotations }, spec };
+  const noPolicies = { policies: [] };
   t.strictSame(
-    explain(undefined, { ...without, ingresses: [annotatedIngress] }, 'ingress/shop'),
-    explain(undefined, without, 'ingress/shop'),
+    explain(undefined, { ...noPolicies, ingresses: [annotatedIngress] }, 'ingress/shop'),
+    explain(undefined, noPolicies, 'ingress/shop'),
   );
 });
 

@@ -63,7 +63,7 @@ t.test('a decision shows which plugin rejected which node, and all scores', asyn
 });
 
 t.test('an unschedulable pod is reported with the number of rejected nodes', async (t) => {
-  const unschedulable: DecisionRecord = {
+  const unschedulableDecision: DecisionRecord = {
     ...scheduledDecision,
     outcome: 'unschedulable',
     node: undefined,
@@ -72,7 +72,7 @@ t.test('an unschedulable pod is reported with the number of rejected nodes', asy
     refused: [{ plugin: 'NodeResourcesFit', reasons: ['Insufficient cpu'], nodes: ['n1'], more: 4_999 }],
     scores: [],
   };
-  const output = formatDecision(terminal, unschedulable, true).join('\n');
+  const output = formatDecision(terminal, unschedulableDecision, true).join('\n');
   t.match(output, /^default\/web would not fit on any node \(now, /);
   t.match(output, /0\/5000 nodes are available: 5000 Insufficient cpu\./);
   t.match(output, /NodeResourcesFit +Insufficient cpu +n1 and 4999 more/);

@@ -18,7 +18,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import t, { type Test } from 'tap';
 import { toolCommands } from '../src/features/failover/install/user-tools.js';
-import { sharedPath } from '../src/host/shared-directory.js';
+import { toContainerPath } from '../src/host/shared-directory.js';
 
 const checkout = realpathSync(fileURLToPath(new URL('../../..', import.meta.url)));
 const mockScript = join(checkout, 'cli/test/mock-compose.sh');
@@ -155,7 +155,7 @@ done`;
  * Mocks a checkout whose Compose project has an idle CLI container, `abc`, in which the wrapper can run
  * commands. `$state` is the output of `docker container inspect`.
  */
-function withIdleContainer(t: Test) {
+function mockIdleContainer(t: Test) {
   const { home, run, recordedLines } = createMockMachine(t, []);
   copyFileSync(join(checkout, 'kubelab'), join(home, 'kubelab'));
   const dockerScript = `#!/bin/sh
@@ -179,7 +179,7 @@ esac`;
 }
 
 t.test('common commands run in the idle container of the project that Compose selects', async (t) => {
-  const { home, runWrapper, recordedLines } = withIdleContainer(t);
+  const { home, runWrapper, recordedLines } = mockIdleContainer(t);
   const firstRun = runWrapper(['kubectl', 'apply', '-f', '-']);
   t.has(firstRun.result, { status: 3, stdout: 'piped', stderr: '' });
   t.strictSame(firstRun.calls, ['ps', 'exec']);
@@ -207,7 +207,7 @@ for (const [signal, code] of [
   ['HUP', 129],
 ] as const) {
   t.test(`SIG${signal} reaches a command in the idle container`, async (t) => {
-    const { home, env, recordedLines } = withIdleContainer(t);
+    const { home, env, recordedLines } = mockIdleContainer(t);
     const wrapper = spawn(join(home, 'kubelab'), ['kubectl', 'wait'], { cwd: home, env });
     await once(wrapper.stdout, 'data');
     wrapper.kill(`SIG${signal}`);
@@ -222,8 +222,8 @@ t.test('without Docker, the wrapper says where to get Docker', async (t) => {
 });
 
 t.test('host paths are translated to container paths', async (t) => {
-  const linux = { shared: '/home/ada/lab', workingDirectory: '/work/examples' };
-  const windows = { shared: 'C:/Users/Ada/lab', workingDirectory: '/work' };
+  const linux = { hostDirectory: '/home/ada/lab', workingDirectory: '/work/examples' };
+  const windows = { hostDirectory: 'C:/Users/Ada/lab', workingDirectory: '/work' };
   for (const [directory, hostPath, expected] of [
     [linux, 'echo.yaml', 'echo.yaml'],
     [linux, '../x.yaml', '../x.yaml'],
@@ -231,13 +231,13 @@ t.test('host paths are translated to container paths', async (t) => {
     [linux, '/home/ada/lab/examples', '.'],
     [linux, '/state', '/state'],
     [linux, '../../kubelab/examples/echo.yaml', '/kubelab/examples/echo.yaml'],
-    [{ shared: '/', workingDirectory: '/work' }, '/state', '/state'],
+    [{ hostDirectory: '/', workingDirectory: '/work' }, '/state', '/state'],
     [windows, '.\\examples\\echo.yaml', 'examples/echo.yaml'],
     [windows, 'c:\\users\\ada\\lab\\My.yaml', 'My.yaml'],
     [windows, '/c/Users/Ada/lab/My.yaml', 'My.yaml'],
   ] as const)
-    t.equal(sharedPath(directory, hostPath), expected, hostPath);
+    t.equal(toContainerPath(directory, hostPath), expected, hostPath);
   for (const hostPath of ['../../x.yaml', '/home/ada/lab2/x.yaml', '/tmp/x.yaml'])
-    t.throws(() => sharedPath(linux, hostPath), /container that sees only \/home\/ada\/lab\. Run it in/);
-  t.throws(() => sharedPath(windows, 'D:\\x.yaml'), /sees only C:/);
+    t.throws(() => toContainerPath(linux, hostPath), /container that sees only \/home\/ada\/lab\. Run it in/);
+  t.throws(() => toContainerPath(windows, 'D:\\x.yaml'), /sees only C:/);
 });

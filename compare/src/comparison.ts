@@ -7,7 +7,7 @@ import { startKubelab, startKubernetes } from './plane/control-planes.js';
 import { Side } from './side.js';
 import { type Difference, findFailure, findDifferences, type Transcript } from './transcript/differences.js';
 
-const savedFolder = fileURLToPath(new URL('../../../node_modules/.cache/compare', import.meta.url));
+const cacheFolder = fileURLToPath(new URL('../../../node_modules/.cache/compare', import.meta.url));
 /**
  * Increase this number when sessions record additional data, so that `--reuse` ignores earlier transcripts.
  */
@@ -50,7 +50,7 @@ export class Comparison {
       .update(String(transcriptFormat))
       .update((scenario.steps ?? String(scenario.run)).replace(/[\s'",;()]/g, ''))
       .digest('hex');
-    const cacheFile = join(savedFolder, `${scenario.name}-${digest.slice(0, 12)}.json`);
+    const cacheFile = join(cacheFolder, `${scenario.name}-${digest.slice(0, 12)}.json`);
     const isCached = reuse && existsSync(cacheFile);
     if (!isCached) this.#reference ??= startKubernetes(gates).then((controlPlane) => Side.open(controlPlane, kubectl));
     this.#candidate ??= (self ? startKubernetes(gates) : startKubelab(gates)).then((controlPlane) =>
@@ -60,7 +60,7 @@ export class Comparison {
       isCached ? undefined : this.#reference,
       this.#candidate,
     ]);
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     const [expected, actual] = await Promise.all([
       reference?.run(scenario) ?? readTranscript(cacheFile),
       candidate.run(scenario),
@@ -68,10 +68,10 @@ export class Comparison {
     const foundDifferences = findDifferences(expected, actual);
     const isNondeterministic = self && foundDifferences.length > 0;
     if (!isCached && !isNondeterministic && findFailure(expected) === undefined) {
-      mkdirSync(savedFolder, { recursive: true });
+      mkdirSync(cacheFolder, { recursive: true });
       writeFileSync(cacheFile, JSON.stringify(expected));
     }
-    const tookMs = performance.now() - startedMs;
+    const tookMs = performance.now() - startedAtMs;
     return { scenario, expected, actual, differences: foundDifferences, tookMs };
   }
 
@@ -81,12 +81,12 @@ export class Comparison {
     jobs: number,
     report: (outcome: Outcome) => void,
   ): Promise<void> {
-    const shared = scenarios.filter(({ exclusive }) => !exclusive).values();
-    const work = async (queue: Iterable<Scenario>) => {
+    const concurrentQueue = scenarios.filter(({ exclusive }) => !exclusive).values();
+    const runQueue = async (queue: Iterable<Scenario>) => {
       for (const scenario of queue) report(await this.run(scenario));
     };
-    await Promise.all(Array.from({ length: jobs }, () => work(shared)));
-    await work(scenarios.filter(({ exclusive }) => exclusive));
+    await Promise.all(Array.from({ length: jobs }, () => runQueue(concurrentQueue)));
+    await runQueue(scenarios.filter(({ exclusive }) => exclusive));
   }
 
   /** Ignores a control plane that could not start, because run() has already rejected with that error. */

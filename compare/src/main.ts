@@ -84,8 +84,8 @@ async function checkBinariesAndFindKubectl(folder: string | undefined): Promise<
   }
   const apiserver = await findKubernetesBinary('kube-apiserver');
   print((await run(apiserver, ['--version'])).stdout.trim());
-  const sibling = join(dirname(apiserver), 'kubectl');
-  if (existsSync(sibling)) return sibling;
+  const bundledKubectl = join(dirname(apiserver), 'kubectl');
+  if (existsSync(bundledKubectl)) return bundledKubectl;
   return join(await fetchFromCondaForge(`kubernetes-client=${kubernetesVersion}`), 'bin/kubectl');
 }
 
@@ -106,9 +106,9 @@ async function main(): Promise<number> {
   const jobs = parseCount('jobs', values.jobs, 64);
   const show = parseCount('show', values.show, 100_000);
   const firstSeed = parseCount('seed', values.seed, 2 ** 31);
-  const sequences = values.random === undefined ? 0 : parseCount('random', values.random, 10_000);
-  const scenarios = sequences > 0 ? [] : chooseScenarios(positionals, values);
-  const searched = sequences > 0 ? chooseSubjects(positionals) : [];
+  const sequenceCount = values.random === undefined ? 0 : parseCount('random', values.random, 10_000);
+  const scenarios = sequenceCount > 0 ? [] : chooseScenarios(positionals, values);
+  const randomSubjects = sequenceCount > 0 ? chooseSubjects(positionals) : [];
   const kubectl = await checkBinariesAndFindKubectl(values.kubernetes);
   const comparison = new Comparison({ kubectl, self, reuse: values.reuse, gates: values.gates });
   for (const signal of ['SIGINT', 'SIGTERM'])
@@ -119,7 +119,7 @@ async function main(): Promise<number> {
     print(...formatOutcome(outcome, { self, show }));
     if (out !== undefined) writeTranscripts(out, outcome);
   };
-  const search = async (subject: Subject, seeds: Iterable<number>) => {
+  const runSeeds = async (subject: Subject, seeds: Iterable<number>) => {
     for (const seed of seeds) {
       const { outcome, steps } = await searchSeed(subject, seed, (scenario) => comparison.run(scenario));
       reportOutcome(outcome);
@@ -130,9 +130,9 @@ async function main(): Promise<number> {
   };
   try {
     await comparison.runAll(scenarios, jobs, reportOutcome);
-    for (const subject of searched) {
-      const seeds = Array.from({ length: sequences }, (_, index) => firstSeed + index).values();
-      await Promise.all(Array.from({ length: subject.isSerial ? 1 : jobs }, () => search(subject, seeds)));
+    for (const subject of randomSubjects) {
+      const seeds = Array.from({ length: sequenceCount }, (_, index) => firstSeed + index).values();
+      await Promise.all(Array.from({ length: subject.isSerial ? 1 : jobs }, () => runSeeds(subject, seeds)));
     }
   } finally {
     await comparison.close();

@@ -7,9 +7,9 @@ import { patchTypes, pathOf } from '@kubelab/e2e/connection';
 import type { ApiResult, Kubelet, PatchType, Request, Session, SnapshotOptions } from './contract.js';
 import type { Api } from './plane/api.js';
 import type { Mirror } from './plane/mirror.js';
-import { type Transcript, timedOut } from './transcript/differences.js';
+import { type Transcript, timeoutMarker } from './transcript/differences.js';
 import { Mask } from './transcript/mask.js';
-import { snapshotOf } from './transcript/snapshot.js';
+import { buildSnapshot } from './transcript/snapshot.js';
 import { WriteTracker } from './writes.js';
 
 /**
@@ -18,9 +18,9 @@ import { WriteTracker } from './writes.js';
  */
 const quietPollsNeeded = 6;
 const pollIntervalMs = 200;
-const settleRoundsMax = 150;
+const settlePollsMax = 150;
 /** The exit code of a program that run() has killed after its timeout. */
-const timeoutCode = 124;
+const timeoutExitCode = 124;
 
 export interface SessionContext {
   readonly api: Api;
@@ -96,7 +96,7 @@ export class RecordingSession implements Session {
     const argv = typeof args === 'string' ? args.split(' ') : args;
     const env = { KUBECONFIG: kubeconfig, KUBECACHEDIR: join(dirname(kubeconfig), 'cache'), KUBERC: 'off' };
     const { code, stdout, stderr } = await run(kubectl, ['-n', this.namespace, ...argv], { env, input });
-    if (code === timeoutCode) this.record(`until kubectl ${argv.join(' ')} ends`, timedOut);
+    if (code === timeoutExitCode) this.record(`until kubectl ${argv.join(' ')} ends`, timeoutMarker);
     const getMaskedValue = () => ({ code, stdout: this.#mask.maskOutput(stdout), stderr: this.#mask.maskOutput(stderr) });
     this.#records.push({ label: `kubectl ${argv.join(' ')}`, getMaskedValue });
   }
@@ -151,7 +151,7 @@ export class RecordingSession implements Session {
   async until(label: string, condition: () => Promise<unknown>, timeoutMs = 30_000): Promise<void> {
     const deadlineMs = performance.now() + timeoutMs;
     while (!(await condition())) {
-      if (performance.now() > deadlineMs) return this.record(`until ${label}`, timedOut);
+      if (performance.now() > deadlineMs) return this.record(`until ${label}`, timeoutMarker);
       await sleep(pollIntervalMs);
     }
     this.record(`until ${label}`, true);
@@ -159,7 +159,7 @@ export class RecordingSession implements Session {
 
   async settle(): Promise<void> {
     for (let pollCount = 0, quietPollCount = 0; quietPollCount < quietPollsNeeded; pollCount += 1) {
-      if (pollCount === settleRoundsMax) return this.record('until nothing changes', timedOut);
+      if (pollCount === settlePollsMax) return this.record('until nothing changes', timeoutMarker);
       const changesBefore = this.#changeCount;
       await this.#context.mirror.refresh();
       await sleep(pollIntervalMs);
@@ -173,7 +173,7 @@ export class RecordingSession implements Session {
   async snapshot(label: string, { nondeterministic = [] }: SnapshotOptions = {}): Promise<void> {
     await this.settle();
     const objects = this.#context.mirror.objects().filter(this.#context.owns);
-    this.#records.push({ label, getMaskedValue: () => snapshotOf(objects, this.#mask, nondeterministic) });
+    this.#records.push({ label, getMaskedValue: () => buildSnapshot(objects, this.#mask, nondeterministic) });
   }
 
   /**

@@ -9,14 +9,14 @@ import { Mirror } from './plane/mirror.js';
 import { RecordingSession } from './session.js';
 import { failureLabel, type Transcript } from './transcript/differences.js';
 
-const sharedNode = 'node-0';
+const sharedNodeName = 'node-0';
 const largeCapacity = { cpu: '1000', memory: '4000Gi', pods: '5000' };
 /** Limits concurrent deletions, because each needs its own connection. */
 const deletionsMax = 8;
 const waitOptions = { timeoutMs: 120_000 };
 const namespaceDefaults = ['ServiceAccount/default', 'ConfigMap/kube-root-ca.crt'];
 
-const titleOf = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
+const kindAndNameOf = ({ kind, metadata }: KubeObject) => `${kind}/${metadata.name}`;
 
 /**
  * One side of the comparison, Kubernetes or kubelab. Runs scenarios on that control plane, and removes their
@@ -29,7 +29,7 @@ export class Side {
   readonly #mirror: Mirror;
   readonly #kubelet: ScriptedKubelet;
   readonly #namespaces = new Set<string>();
-  #sharedNode: Promise<void> | undefined;
+  #sharedNodeAdded: Promise<void> | undefined;
 
   private constructor(plane: ControlPlane, kubectl: string) {
     this.#plane = plane;
@@ -43,7 +43,7 @@ export class Side {
   static async open(plane: ControlPlane, kubectl: string): Promise<Side> {
     const side = new Side(plane, kubectl);
     await side.#mirror.refresh();
-    await side.run(warmUp);
+    await side.run(warmUpScenario);
     return side;
   }
 
@@ -63,7 +63,7 @@ export class Side {
     const firstOrdinal = this.#mirror.seenCount;
     const owns = (object: KubeObject) => {
       if (this.#mirror.ordinalOf(object) < firstOrdinal) return false;
-      const owningScenario = this.#scenarioOf(object);
+      const owningScenario = this.#findOwningScenario(object);
       return owningScenario === namespace || (exclusive && owningScenario === undefined && !isBackgroundNoise(object));
     };
     await this.#createNamespace(namespace);
@@ -87,7 +87,7 @@ export class Side {
   }
 
   /** Returns the scenario with the longest name that is part of the object's name or namespace. */
-  #scenarioOf({ metadata, involvedObject }: KubeObject): string | undefined {
+  #findOwningScenario({ metadata, involvedObject }: KubeObject): string | undefined {
     const { namespace = '', name } = metadata;
     if (this.#namespaces.has(namespace)) return namespace;
     const qualifiedName = `${namespace}/${isObject(involvedObject) ? involvedObject.name : name}`;
@@ -97,14 +97,14 @@ export class Side {
   }
 
   #addSharedNode(): Promise<void> {
-    this.#sharedNode ??= this.#kubelet
+    this.#sharedNodeAdded ??= this.#kubelet
       .forNamespace('')
-      .addNode(sharedNode, { status: { capacity: largeCapacity, allocatable: largeCapacity } });
-    return this.#sharedNode;
+      .addNode(sharedNodeName, { status: { capacity: largeCapacity, allocatable: largeCapacity } });
+    return this.#sharedNodeAdded;
   }
 
   async #removeNodes(): Promise<void> {
-    this.#sharedNode = undefined;
+    this.#sharedNodeAdded = undefined;
     this.#kubelet.forgetNodes();
     await this.#purge(({ kind }) => kind === 'Node');
   }
@@ -116,7 +116,7 @@ export class Side {
       const titles = this.#mirror
         .objects()
         .filter(({ metadata }) => metadata.namespace === name)
-        .map(titleOf);
+        .map(kindAndNameOf);
       return namespaceDefaults.every((title) => titles.includes(title));
     };
     await until(`the namespace ${name} has its service account`, hasDefaultObjects, waitOptions);
@@ -128,7 +128,7 @@ export class Side {
       const remainingObjects = this.#mirror.objects().filter(matches);
       for (let offset = 0; offset < remainingObjects.length; offset += deletionsMax)
         await Promise.all(remainingObjects.slice(offset, offset + deletionsMax).map((object) => this.#remove(object)));
-      if (remainingObjects.length > 0) throw new Error(`${remainingObjects.map(titleOf).join(', ')} remain`);
+      if (remainingObjects.length > 0) throw new Error(`${remainingObjects.map(kindAndNameOf).join(', ')} remain`);
       return true;
     };
     await until("the scenario's objects are deleted", removeAll, { timeoutMs: 30_000 });
@@ -146,7 +146,7 @@ export class Side {
 }
 
 function needsNoPurge(object: KubeObject): boolean {
-  return ['Event', 'Namespace'].includes(object.kind) || namespaceDefaults.includes(titleOf(object));
+  return ['Event', 'Namespace'].includes(object.kind) || namespaceDefaults.includes(kindAndNameOf(object));
 }
 
 /**
@@ -163,7 +163,7 @@ function isBackgroundNoise({ kind, metadata, reason }: KubeObject): boolean {
  * Waits until all controllers run. The garbage collector starts last in Kubernetes, so the scenario waits for
  * it to delete a pod.
  */
-const warmUp: Scenario = {
+const warmUpScenario: Scenario = {
   name: 'warm-up',
   run: async (session) => {
     // Requests OpenAPI in advance, because kubelab is slow to build it while scenarios run. Validating a List

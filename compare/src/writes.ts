@@ -16,7 +16,7 @@ const volatileKinds = ['Pod', 'Node', 'Event', 'Lease'];
 export class WriteTracker {
   readonly #api: Api;
   /** The response to the last write of each object, by its kind, namespace and name. */
-  readonly #written = new Map<string, KubeObject>();
+  readonly #lastWriteByKey = new Map<string, KubeObject>();
 
   constructor(api: Api) {
     this.#api = api;
@@ -35,7 +35,7 @@ export class WriteTracker {
     const { body: newObject } = response;
     if (!isStored(newObject)) return { response };
     if (!volatileKinds.includes(newObject.kind))
-      this.#written.set(`${newObject.kind} ${newObject.metadata.namespace ?? ''}/${newObject.metadata.name}`, newObject);
+      this.#lastWriteByKey.set(`${newObject.kind} ${newObject.metadata.namespace ?? ''}/${newObject.metadata.name}`, newObject);
     if (!isStored(oldObject)) return { response };
     const counters = ['resourceVersion', 'generation'] as const;
     return { response, changedCounters: counters.filter((name) => oldObject.metadata[name] !== newObject.metadata[name]) };
@@ -48,8 +48,8 @@ export class WriteTracker {
   async rereadObjects(): Promise<Map<string, unknown>> {
     const resources = await this.#api.discover();
     const changesByKey = new Map<string, unknown>();
-    for (const [title, written] of this.#written) {
-      const { apiVersion, kind, metadata } = written;
+    for (const [key, writtenObject] of this.#lastWriteByKey) {
+      const { apiVersion, kind, metadata } = writtenObject;
       const group = apiVersion.replace(/\/?[^/]*$/, '');
       const versions = resources.filter((resource) => resource.kind === kind && resource.group === group);
       const resource = versions.find((version) => version.apiVersion === apiVersion) ?? versions[0];
@@ -57,8 +57,8 @@ export class WriteTracker {
       const path = pathOf(resource, metadata.namespace, metadata.name);
       const { code, body } = await this.#api.send({ path });
       if (isStored(body) && body.metadata.deletionTimestamp === undefined)
-        changesByKey.set(title, findChangedFields(written, body));
-      else if (code !== 200 && code !== 404) changesByKey.set(title, code);
+        changesByKey.set(key, findChangedFields(writtenObject, body));
+      else if (code !== 200 && code !== 404) changesByKey.set(key, code);
     }
     return changesByKey;
   }

@@ -10,7 +10,7 @@ const scenarios = [...Object.values(scenariosByArea).flat(), ...gateScenarios];
  * Controllers and plugins that cannot be compared, because Kubernetes 1.34 lacks them or has a different API
  * for them.
  */
-const withoutCounterpart = [
+const incomparableNames = [
   'persistentvolumeclaim-unused',
   'podcertificaterequest-cleaner',
   'storage-version-migrator',
@@ -22,7 +22,7 @@ t.test('each controller and each plugin of the scheduler has a scenario', async 
   const componentNames = [...controllers, ...plugins].map(({ name }) => name);
   t.strictSame(
     componentNames.filter((name) => !coveredNames.has(name)),
-    withoutCounterpart,
+    incomparableNames,
   );
 });
 

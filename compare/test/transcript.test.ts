@@ -2,9 +2,9 @@ import t from 'tap';
 import type { Scenario, Session } from '../src/contract.js';
 import { searchSeed, subjects } from '../src/random/search.js';
 import { verdictOf } from '../src/report.js';
-import { findDifferences, failureLabel, type Transcript, timedOut } from '../src/transcript/differences.js';
+import { findDifferences, failureLabel, type Transcript, timeoutMarker } from '../src/transcript/differences.js';
 import { Mask } from '../src/transcript/mask.js';
-import { snapshotOf } from '../src/transcript/snapshot.js';
+import { buildSnapshot } from '../src/transcript/snapshot.js';
 
 const emptyScenario: Scenario = { name: 'idle', run: async () => undefined };
 
@@ -29,7 +29,7 @@ function snapshotRollout(hashes: string[], podNames: string[], podFields = {}) {
     })),
   ];
   for (const object of objects) mask.observe(object);
-  return snapshotOf(objects, mask, []);
+  return buildSnapshot(objects, mask, []);
 }
 
 t.test(
@@ -71,7 +71,7 @@ t.test(
 );
 
 t.test('a scenario that fails on both control planes is reported as broken', async (t) => {
-  for (const transcript of [{ [failureLabel]: 'TypeError' }, { 'until ready': timedOut }])
+  for (const transcript of [{ [failureLabel]: 'TypeError' }, { 'until ready': timeoutMarker }])
     t.equal(verdictOf(makeOutcome(emptyScenario, transcript, transcript), false), 'broken');
 });
 

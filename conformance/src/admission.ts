@@ -46,7 +46,7 @@ function serveHook(lab: Lab, name: string, respond: Hook['respond']): ClientConf
 }
 
 /** Starts serving the hook, and returns a webhook entry that matches only the check's namespace. */
-export function webhook(lab: Lab, hook: Hook): object {
+export function startWebhook(lab: Lab, hook: Hook): object {
   const { name = 'hook', resources = ['/v1/configmaps'], operations = ['CREATE'], extraFields = {} } = hook;
   return {
     name: `${name}.example.com`,
@@ -78,7 +78,7 @@ export async function installWebhooks(
     },
     extraFields: { objectSelector: { matchLabels: { marker: name } } },
   };
-  const webhooks = [...hooks, readinessHook].map((hook) => webhook(lab, hook));
+  const webhooks = [...hooks, readinessHook].map((hook) => startWebhook(lab, hook));
   const configuration = await lab.create(`${kind}webhookconfigurations`, {
     metadata: { name, labels },
     webhooks,
@@ -103,9 +103,9 @@ export async function untilAdmittedWith(lab: Lab, data: object): Promise<void> {
   await lab.wait(async () => {
     attemptCount += 1;
     const createdConfigMap = await createConfigMap(lab, `try-${attemptCount}`);
-    const wrong = Object.entries(data).find(
+    const mismatch = Object.entries(data).find(
       ([key, value]) => fieldAt(createdConfigMap.data, key) !== (value === absent ? undefined : value),
     );
-    return wrong === undefined ? undefined : `data.${wrong[0]} is ${fieldAt(createdConfigMap.data, wrong[0])}`;
+    return mismatch === undefined ? undefined : `data.${mismatch[0]} is ${fieldAt(createdConfigMap.data, mismatch[0])}`;
   }, 'a new ConfigMap');
 }

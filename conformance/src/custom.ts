@@ -5,7 +5,7 @@ import type { Lab } from './lab.js';
 import { including } from './match.js';
 import type { ApiObject, Manifest } from './thing.js';
 
-export interface Version {
+export interface CrdVersion {
   readonly name: string;
   readonly served?: boolean;
   readonly storage?: boolean;
@@ -27,7 +27,7 @@ export function groupOf({ id }: Lab): string {
  */
 export function crdManifest(
   lab: Lab,
-  versions: readonly Version[],
+  versions: readonly CrdVersion[],
   spec: object = {},
   plural = 'labs',
 ): Manifest {
@@ -56,7 +56,7 @@ export function crdManifest(
  */
 export async function installCrd(
   lab: Lab,
-  versions: readonly Version[],
+  versions: readonly CrdVersion[],
   { plural = 'labs', ...spec }: { readonly plural?: string; readonly [field: string]: unknown } = {},
 ): Promise<ApiObject> {
   const manifest = crdManifest(lab, versions, spec, plural);

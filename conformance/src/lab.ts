@@ -10,7 +10,7 @@ import {
 } from '@kubelab/e2e/connection';
 import { findMismatch, expect, formatValue } from './match.js';
 import { resourceOf } from './resources.js';
-import type { ApiObject, Manifest, ThingList } from './thing.js';
+import type { ApiObject, Manifest, ApiObjectList } from './thing.js';
 import { Watch } from './watch.js';
 import type { WebhookServer } from './webhook-server.js';
 
@@ -21,7 +21,7 @@ export interface RequestTarget {
   readonly query?: CallOptions['query'];
 }
 
-const waitLimitMs = 30_000;
+const defaultTimeoutMs = 30_000;
 const pollMsMin = 30;
 const pollMsMax = 500;
 
@@ -53,12 +53,12 @@ export class Lab {
 
   /** Runs the registered clean-up functions in reverse order. */
   async tearDown(): Promise<void> {
-    for (const undo of this.#cleanUps.reverse()) await undo().catch(() => undefined);
+    for (const cleanUp of this.#cleanUps.reverse()) await cleanUp().catch(() => undefined);
   }
 
   /** Registers a function that runs after the check, whether the check passes or fails. */
-  onTeardown(undo: () => Promise<unknown>): void {
-    this.#cleanUps.push(undo);
+  onTeardown(cleanUp: () => Promise<unknown>): void {
+    this.#cleanUps.push(cleanUp);
   }
 
   /** Registers a custom resource, so that the other methods accept its plural. */
@@ -106,14 +106,14 @@ export class Lab {
     plural: string,
     query: CallOptions['query'] = {},
     target: RequestTarget = {},
-  ): Promise<ThingList> {
-    return (await this.request('GET', this.path(plural, undefined, target), { query })) as ThingList;
+  ): Promise<ApiObjectList> {
+    return (await this.request('GET', this.path(plural, undefined, target), { query })) as ApiObjectList;
   }
 
   /** Lists over all namespaces. */
-  async listAll(plural: string, query: CallOptions['query'] = {}): Promise<ThingList> {
+  async listAll(plural: string, query: CallOptions['query'] = {}): Promise<ApiObjectList> {
     const path = pathOf(this.#findResource(plural));
-    return (await this.request('GET', path, { query })) as ThingList;
+    return (await this.request('GET', path, { query })) as ApiObjectList;
   }
 
   /** Reads the object, applies `change` and sends a PUT. Retries after a conflict. */
@@ -169,7 +169,7 @@ export class Lab {
     plural: string,
     name: string,
     pattern: unknown,
-    timeoutMs = waitLimitMs,
+    timeoutMs = defaultTimeoutMs,
     target: RequestTarget = {},
   ): Promise<ApiObject> {
     let latestObject: ApiObject | undefined;
@@ -189,7 +189,7 @@ export class Lab {
     plural: string,
     labelSelector: string | undefined,
     pattern: unknown,
-    timeoutMs = waitLimitMs,
+    timeoutMs = defaultTimeoutMs,
   ): Promise<ApiObject[]> {
     let items: ApiObject[] = [];
     await this.wait(
@@ -210,7 +210,7 @@ export class Lab {
   async untilGone(
     plural: string,
     name = this.id,
-    timeoutMs = waitLimitMs,
+    timeoutMs = defaultTimeoutMs,
     target: RequestTarget = {},
   ): Promise<void> {
     await this.wait(
@@ -227,7 +227,7 @@ export class Lab {
   async wait(
     findProblem: () => Promise<string | undefined>,
     description: string,
-    timeoutMs = waitLimitMs,
+    timeoutMs = defaultTimeoutMs,
   ): Promise<void> {
     const deadlineMs = performance.now() + timeoutMs;
     for (let pauseMs = pollMsMin; ; pauseMs = Math.min(pauseMs * 1.5, pollMsMax)) {
@@ -280,7 +280,7 @@ export class Lab {
 
   /** Pods are refused until their namespace has its default service account. */
   #untilServiceAccount(namespace: string): Promise<unknown> {
-    const waitForAccount = () => this.until('serviceaccounts', 'default', {}, waitLimitMs, { namespace });
+    const waitForAccount = () => this.until('serviceaccounts', 'default', {}, defaultTimeoutMs, { namespace });
     if (namespace !== this.id) return waitForAccount();
     this.#serviceAccountReady ??= waitForAccount();
     return this.#serviceAccountReady;

@@ -99,7 +99,7 @@ const selectedChecks = behaviours.filter(
 );
 if (selectedChecks.length === 0) exitWithUsageError(`no check has ${positionals.join(' or ')} in its title`);
 
-const startedMs = performance.now();
+const startedAtMs = performance.now();
 const kubeconfig = values.kubeconfig ?? process.env.KUBECONFIG;
 const startsClusters = kubeconfig === undefined || kubeconfig === '';
 if (values.kubernetes) process.exitCode = await withKubernetes(checkKubernetes);
@@ -121,7 +121,7 @@ interface RunResult {
  * Whether a check should run in real containers. Under the process runtime, pods have no separate mounts or
  * network, so storage and network checks would prove little.
  */
-function wantsContainers({ area, needs }: Behaviour): boolean {
+function needsContainers({ area, needs }: Behaviour): boolean {
   const startsPods = needs.includes('nodes') || needs.includes('two nodes');
   return needs.includes('isolated containers') || (startsPods && ['storage', 'network'].includes(area));
 }
@@ -131,7 +131,7 @@ function wantsContainers({ area, needs }: Behaviour): boolean {
  * cluster.
  */
 async function runOnTemporaryClusters(): Promise<RunResult> {
-  const containerOutcomes = await runInContainers(selectedChecks.filter(wantsContainers));
+  const containerOutcomes = await runInContainers(selectedChecks.filter(needsContainers));
   const remainingChecks = selectedChecks.filter((behaviour) => findOutcome(containerOutcomes, behaviour) === undefined);
   const cluster = await startCluster({ nodes: 2, kubernetesVersion: versionText(newestVersion) });
   const { version, outcomes } = await runChecks(cluster.kubeconfig.path, remainingChecks).finally(() => cluster.stop());
@@ -140,8 +140,8 @@ async function runOnTemporaryClusters(): Promise<RunResult> {
 }
 
 /** Returns no outcomes if this machine cannot run containers. */
-async function runInContainers(selected: readonly Behaviour[]): Promise<readonly Outcome[]> {
-  if (selected.length === 0) return [];
+async function runInContainers(checks: readonly Behaviour[]): Promise<readonly Outcome[]> {
+  if (checks.length === 0) return [];
   const cluster = testCluster({ port: 29_443 });
   try {
     await cluster.up('--runtime', 'namespace');
@@ -150,18 +150,18 @@ async function runInContainers(selected: readonly Behaviour[]): Promise<readonly
     process.stderr.write(`could not start a cluster with containers:\n${messageOf(error)}\n`);
     return [];
   }
-  return (await runChecks(cluster.kubeconfig, selected).finally(() => cluster.remove())).outcomes;
+  return (await runChecks(cluster.kubeconfig, checks).finally(() => cluster.remove())).outcomes;
 }
 
-async function runChecks(kubeconfigPath: string, selected: readonly Behaviour[]): Promise<RunResult> {
+async function runChecks(kubeconfigPath: string, checks: readonly Behaviour[]): Promise<RunResult> {
   const connection = await Connection.open(kubeconfigPath);
   const facts = await detectClusterFacts(connection, values);
-  if (!printsJson) print(`${selected.length} checks, ${connection.server.href} (${facts.version})`);
+  if (!printsJson) print(`${checks.length} checks, ${connection.server.href} (${facts.version})`);
   const previousOutcomes = readRecordedOutcomes();
-  const outcomes = await runBehaviours(connection, facts, selected, {
+  const outcomes = await runBehaviours(connection, facts, checks, {
     jobs,
     runId: randomBytes(3).toString('hex'),
-    report: (outcome) => printsJson || show(outcome),
+    report: (outcome) => printsJson || printOutcome(outcome),
     onRetry: (outcome) =>
       printsJson || print(`again      ${outcome.area}: ${outcome.title}\n        ${outcome.note}`),
     isKnownFailure: (outcome) => findOutcome(previousOutcomes, outcome)?.state === 'fails',
@@ -189,8 +189,8 @@ async function checkKubernetes(kubeconfigPath: string): Promise<number> {
 /** Prints the result, writes the record, and returns the exit code. */
 function reportResult({ version, outcomes }: RunResult): number {
   const previousOutcomes = readRecordedOutcomes();
-  const worse = findRegressions(previousOutcomes, outcomes);
-  const shouldWrite = titleFilters.length === 0 && (worse.length === 0 || values.accept);
+  const regressedChecks = findRegressions(previousOutcomes, outcomes);
+  const shouldWrite = titleFilters.length === 0 && (regressedChecks.length === 0 || values.accept);
   // Keeps the rows of other areas, including rows that another run has written meanwhile.
   const rows = behaviours.flatMap(
     (behaviour) => findOutcome(outcomes, behaviour) ?? findOutcome(previousOutcomes, behaviour) ?? [],
@@ -199,18 +199,18 @@ function reportResult({ version, outcomes }: RunResult): number {
     writeFileSync(recordPath, serializeRecord(rows));
     writeFileSync(join(root, 'docs/design/conformance.md'), renderReport(rows, version));
   }
-  if (printsJson) print(JSON.stringify({ version, outcomes, worse }, null, 2));
+  if (printsJson) print(JSON.stringify({ version, outcomes, worse: regressedChecks }, null, 2));
   else {
     printTable(outcomes);
     print("These are kubelab's own checks, not Kubernetes' official suite.");
-    print(`${Math.round((performance.now() - startedMs) / 1000)} s`);
+    print(`${Math.round((performance.now() - startedAtMs) / 1000)} s`);
     if (shouldWrite) print('wrote conformance/record.json and docs/design/conformance.md');
-    for (const { area, title } of worse) print(`passed before: ${area}: ${title}`);
+    for (const { area, title } of regressedChecks) print(`passed before: ${area}: ${title}`);
   }
-  return worse.length === 0 ? 0 : 1;
+  return regressedChecks.length === 0 ? 0 : 1;
 }
 
-function show({ area, title, state, note, tookMs }: Outcome): void {
+function printOutcome({ area, title, state, note, tookMs }: Outcome): void {
   if (state === 'passes' && selectedChecks.length > 40) return;
   if (state === 'not run' && selectedChecks.length > 40) return;
   const time = tookMs === 0 ? '' : ` (${(tookMs / 1000).toFixed(1)} s)`;

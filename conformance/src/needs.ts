@@ -15,10 +15,10 @@ export async function detectClusterFacts(
   connection: Connection,
   { slow }: { readonly slow: boolean },
 ): Promise<ClusterFacts> {
-  const version = await connection.call('GET', '/version');
-  if (version.code !== 200)
+  const versionResponse = await connection.call('GET', '/version');
+  if (versionResponse.code !== 200)
     throw new Error(
-      `${connection.server.href} returned ${version.code} for /version: ${version.text.slice(0, 200)}`,
+      `${connection.server.href} returned ${versionResponse.code} for /version: ${versionResponse.text.slice(0, 200)}`,
     );
   const nodes = fieldAt((await connection.call('GET', '/api/v1/nodes')).body, 'items');
   const readyNodes = (Array.isArray(nodes) ? nodes : []).filter(
@@ -44,8 +44,8 @@ export async function detectClusterFacts(
   if (spawnSync('kubectl', ['version', '--client']).status !== 0) unmetNeeds.set('kubectl', 'needs kubectl');
   if (!slow) unmetNeeds.set('patience', 'takes several minutes; run it with --slow');
   return {
-    version: String(fieldAt(version.body, 'gitVersion')),
-    minor: Number.parseInt(String(fieldAt(version.body, 'minor')), 10),
+    version: String(fieldAt(versionResponse.body, 'gitVersion')),
+    minor: Number.parseInt(String(fieldAt(versionResponse.body, 'minor')), 10),
     unmetNeeds,
   };
 }

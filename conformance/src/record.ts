@@ -60,7 +60,7 @@ export function renderKubernetesReport(outcomes: readonly Outcome[], version: st
 
 function renderResults(outcomes: readonly Outcome[]): string[] {
   return [
-    ...summary(outcomes),
+    ...renderSummary(outcomes),
     '',
     '- *Second try*: the check failed while other checks were running, and passed when it was repeated alone.',
     '- *Not run*: the cluster or the run does not meet a requirement of the check.',
@@ -71,7 +71,7 @@ function renderResults(outcomes: readonly Outcome[]): string[] {
   ];
 }
 
-function summary(outcomes: readonly Outcome[]): string[] {
+function renderSummary(outcomes: readonly Outcome[]): string[] {
   return [
     formatRow(['area', ...outcomeStates]),
     formatRow(['---', ...outcomeStates.map(() => '---:')]),

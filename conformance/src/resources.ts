@@ -1,7 +1,7 @@
 import type { Resource } from '@kubelab/e2e/connection';
 
 /** `GROUP/VERSION: [namespaced kinds, cluster-wide kinds]`, each as `plural:Kind`. */
-const table: Readonly<Record<string, readonly [string, string]>> = {
+const kindsByApiVersion: Readonly<Record<string, readonly [string, string]>> = {
   v1: [
     'configmaps:ConfigMap endpoints:Endpoints events:Event limitranges:LimitRange persistentvolumeclaims:PersistentVolumeClaim ' +
       'pods:Pod podtemplates:PodTemplate replicationcontrollers:ReplicationController resourcequotas:ResourceQuota ' +
@@ -59,7 +59,7 @@ const table: Readonly<Record<string, readonly [string, string]>> = {
 };
 
 const resourcesByName = new Map<string, Resource>();
-for (const [apiVersion, listsByScope] of Object.entries(table))
+for (const [apiVersion, listsByScope] of Object.entries(kindsByApiVersion))
   listsByScope.forEach((entryList, scopeIndex) => {
     for (const entry of entryList.split(' ').filter((part) => part !== '')) {
       const [name = '', kind = ''] = entry.split(':');

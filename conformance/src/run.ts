@@ -44,18 +44,18 @@ export async function runBehaviours(
     return outcome;
   };
   const queue = [...behaviours].sort((a, b) => b.limitMs - a.limitMs);
-  const toRetry: Behaviour[] = [];
-  const work = async () => {
+  const retryQueue: Behaviour[] = [];
+  const runWorker = async () => {
     for (let nextCheck = queue.shift(); nextCheck !== undefined; nextCheck = queue.shift()) {
       const outcome = await runAttempt(nextCheck);
       if (outcome.state === 'fails' && !isKnownFailure(outcome)) {
-        toRetry.push(nextCheck);
+        retryQueue.push(nextCheck);
         onRetry?.(outcome);
       } else report(outcome);
     }
   };
-  await Promise.all(Array.from({ length: jobs }, work));
-  for (const behaviour of toRetry) report(await runAttempt(behaviour));
+  await Promise.all(Array.from({ length: jobs }, runWorker));
+  for (const behaviour of retryQueue) report(await runAttempt(behaviour));
   servers.webhooks.stop();
   return behaviours.flatMap((behaviour) => outcomes.get(behaviour) ?? []);
 }
@@ -74,26 +74,26 @@ async function runCheck(
 ): Promise<Outcome> {
   const skipReason = needs.map((need) => facts.unmetNeeds.get(need)).find((reason) => reason !== undefined);
   if (skipReason !== undefined) return { area, title, state: 'not run', note: skipReason, tookMs: 0 };
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   const lab = new Lab(servers, id);
-  const stop = new AbortController();
+  const timerAbort = new AbortController();
   const needsNewerVersion = since > facts.minor;
   const checkTimeoutMs = needsNewerVersion ? Math.min(limitMs, newerVersionTimeoutMs) : limitMs;
-  const timeout = sleep(checkTimeoutMs, undefined, { signal: stop.signal }).then(() => {
+  const timeout = sleep(checkTimeoutMs, undefined, { signal: timerAbort.signal }).then(() => {
     throw new Error(`timed out after ${checkTimeoutMs / 1000} s`);
   });
   try {
     await Promise.race([lab.setUp().then(() => run(lab)), timeout]);
-    return { area, title, state: 'passes', note: '', tookMs: performance.now() - startedMs };
+    return { area, title, state: 'passes', note: '', tookMs: performance.now() - startedAtMs };
   } catch (error) {
     const message = messageOf(error);
     const note = message.replaceAll(id, 'NAME').replace(/\s+/g, ' ').slice(0, 240);
-    const tookMs = performance.now() - startedMs;
+    const tookMs = performance.now() - startedAtMs;
     return needsNewerVersion
       ? { area, title, state: 'not applicable', note: `requires Kubernetes 1.${since}`, tookMs }
       : { area, title, state: 'fails', note, tookMs };
   } finally {
-    stop.abort();
+    timerAbort.abort();
     await Promise.allSettled([timeout, lab.tearDown()]);
   }
 }

@@ -17,7 +17,7 @@ export const idleContainer = {
 };
 
 /** Returns a pod template with the label `app`. */
-export function template(app: string, spec: object = {}): object {
+export function podTemplate(app: string, spec: object = {}): object {
   return {
     metadata: { labels: { app } },
     spec: { terminationGracePeriodSeconds: 0, containers: [idleContainer], ...spec },
@@ -25,8 +25,8 @@ export function template(app: string, spec: object = {}): object {
 }
 
 /** The spec of a Deployment, ReplicaSet, StatefulSet or DaemonSet. */
-export function workload(app: string, spec: object = {}, podSpec: object = {}): Manifest {
-  return { spec: { selector: { matchLabels: { app } }, template: template(app, podSpec), ...spec } };
+export function makeWorkload(app: string, spec: object = {}, podSpec: object = {}): Manifest {
+  return { spec: { selector: { matchLabels: { app } }, template: podTemplate(app, podSpec), ...spec } };
 }
 
 const deploymentRules = [
@@ -70,7 +70,7 @@ const customManifests: Readonly<Record<string, Sample['makeManifest']>> = {
   },
 };
 
-const statusOnly = { status: testStatus, statusTakesMetadata: false };
+const statusOnly = { status: testStatus, statusUpdatesMetadata: false };
 
 /** The changes that the checks send, by plural. */
 const changesByPlural: Readonly<Record<string, Omit<Sample, 'plural' | 'makeManifest'>>> = {
@@ -99,8 +99,8 @@ const changesByPlural: Readonly<Record<string, Omit<Sample, 'plural' | 'makeMani
   cronjobs: { status: { lastScheduleTime: '2026-01-02T03:04:05Z' } },
 };
 
-export function sample(plural: string): Sample {
+export function sampleFor(plural: string): Sample {
   const { apiVersion, kind } = resourceOf(plural);
-  const shared = ({ id }: Lab) => ({ ...validObject(`${apiVersion} ${kind}`, id), immutable: undefined });
-  return { plural, makeManifest: customManifests[plural] ?? shared, ...changesByPlural[plural] };
+  const makeSharedManifest = ({ id }: Lab) => ({ ...validObject(`${apiVersion} ${kind}`, id), immutable: undefined });
+  return { plural, makeManifest: customManifests[plural] ?? makeSharedManifest, ...changesByPlural[plural] };
 }

@@ -23,7 +23,7 @@ export interface Manifest {
   readonly [field: string]: unknown;
 }
 
-export interface ThingList {
+export interface ApiObjectList {
   readonly metadata: {
     readonly resourceVersion: string;
     readonly continue?: string;

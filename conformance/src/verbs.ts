@@ -20,7 +20,7 @@ export interface Sample {
   /** A status to write by PATCH and PUT of /status. The responses must contain it. */
   readonly status?: object;
   /** Whether requests to /status change labels and annotations too. Default: true. */
-  readonly statusTakesMetadata?: boolean;
+  readonly statusUpdatesMetadata?: boolean;
 }
 
 const standardVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'];
@@ -79,7 +79,7 @@ export async function checkEveryVerb(lab: Lab, sample: Sample): Promise<void> {
   await watch.until({ type: 'MODIFIED', object: change });
   await putAnnotation(lab, plural, name);
   if (status !== undefined)
-    await checkStatus(lab, plural, name, status, { annotations: sample.statusTakesMetadata ?? true });
+    await checkStatus(lab, plural, name, status, { annotations: sample.statusUpdatesMetadata ?? true });
 
   await lab.remove(plural, name);
   await watch.until({ type: 'DELETED', object: { metadata: { name } } });
@@ -125,9 +125,9 @@ export async function checkDeleteCollection(lab: Lab, sample: Sample): Promise<v
       metadata: { ...manifest.metadata, name: `${lab.id}-${name}`, labels: { lab: lab.id, group } },
     });
   await Promise.all([createInGroup('a', 'goes'), createInGroup('b', 'goes'), createInGroup('c', 'stays')]);
-  const toDelete = `lab=${lab.id},group=goes`;
-  expect((await lab.listAll(plural, { labelSelector: toDelete })).items.length, 2, formatValue(toDelete));
-  await lab.removeAll(plural, toDelete);
-  await lab.untilList(plural, toDelete, []);
+  const deletionSelector = `lab=${lab.id},group=goes`;
+  expect((await lab.listAll(plural, { labelSelector: deletionSelector })).items.length, 2, formatValue(deletionSelector));
+  await lab.removeAll(plural, deletionSelector);
+  await lab.untilList(plural, deletionSelector, []);
   expect((await lab.list(plural, { labelSelector: `lab=${lab.id}` })).items.length, 1, 'objects that stay');
 }

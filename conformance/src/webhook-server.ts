@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { type HttpsServer, send, serve } from '@kubelab/e2e/https-server';
+import { type HttpsServer, sendResponse, serveHttps } from '@kubelab/e2e/https-server';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 
 /** Maps the JSON body of a request to the JSON body of its response. */
@@ -16,10 +16,10 @@ export interface ClientConfig {
  * certificate.
  */
 export async function createCredentials(host: string) {
-  const validity = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
-  const authority = await createAuthority('conformance', validity());
+  const makeValidity = () => ({ nowMs: Date.now(), days: 1, serialNumber: randomBytes(16) });
+  const authority = await createAuthority('conformance', makeValidity());
   const subject = { commonName: 'server', organizations: [], hosts: [host] };
-  const { certPem, keyPem } = await issueCertificate(authority, subject, validity());
+  const { certPem, keyPem } = await issueCertificate(authority, subject, makeValidity());
   return { certPem, keyPem, caBundle: btoa(authority.certPem) };
 }
 
@@ -38,17 +38,17 @@ export class WebhookServer {
   static async start(): Promise<WebhookServer> {
     const { caBundle, ...credentials } = await createCredentials('127.0.0.1');
     const handlers = new Map<string, Handler>();
-    const server = await serve(credentials, async (body, response, request) => {
+    const server = await serveHttps(credentials, async (body, response, request) => {
       const handler = handlers.get(new URL(request.url ?? '/', 'https://127.0.0.1').pathname);
       const reply = await handler?.(JSON.parse(body));
-      send(response, reply, reply === undefined ? 404 : 200);
+      sendResponse(response, reply, reply === undefined ? 404 : 200);
     });
     return new WebhookServer(server, handlers, { url: `https://127.0.0.1:${server.port}`, caBundle });
   }
 
   /** Serves a webhook until the conformance check that `lab` belongs to finishes. */
   serve(
-    lab: { readonly id: string; onTeardown(undo: () => Promise<unknown>): void },
+    lab: { readonly id: string; onTeardown(cleanUp: () => Promise<unknown>): void },
     name: string,
     handler: Handler,
   ): ClientConfig {

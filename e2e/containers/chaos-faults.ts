@@ -7,7 +7,7 @@ import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, waitTimeoutMs } from './compose-cluster.js';
-import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
+import { untilVerdictIsClean, untilEchoRuns } from './echo-and-verdict.js';
 
 /** All kinds of faults, with the expected description of each. */
 const faultCases: readonly {
@@ -96,7 +96,7 @@ const faultObjectsTest: ClusterTest = {
     await kubectl('delete', 'faults', '--all', '--timeout=90s');
     await cluster.untilReady();
     await untilEchoRuns(cluster);
-    await untilClean(cluster);
+    await untilVerdictIsClean(cluster);
   },
 };
 

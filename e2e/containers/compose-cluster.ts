@@ -52,7 +52,7 @@ export interface ComposeCluster {
   /** Runs the kubelab CLI directly on the host, which is faster than `./kubelab`. Rejects if it fails. */
   kubelab(...args: readonly string[]): Promise<string>;
   /** Runs `./kubelab`, the script that starts the CLI in a container. */
-  wrapper(args: readonly string[], input?: string): Promise<Result>;
+  runWrapper(args: readonly string[], input?: string): Promise<Result>;
   /** The stock kubectl. */
   readonly kubectl: Kubectl;
   /** Waits until all components are ready, and returns the output of `kubelab status`. */
@@ -65,11 +65,11 @@ export const docker = (...args: readonly string[]): Promise<string> => mustRun('
 
 export async function createComposeCluster(options: ComposeOptions): Promise<ComposeCluster> {
   const { project, checkout, version, portPrefix = '' } = options;
-  const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
+  const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
   const dataFolderName = portPrefix === '' ? '.kubelab' : `.kubelab-${portPrefix}`;
   const dataFolder = join(checkout, dataFolderName);
   const subnetPrefix = options.env?.KUBELAB_NET ?? (await findFreeSubnet());
-  const program = await locateCompose(version, scratch);
+  const program = await locateCompose(version, tempFolder);
   const env = {
     COMPOSE_PROJECT_NAME: project,
     KUBELAB_NET: subnetPrefix,
@@ -107,16 +107,16 @@ export async function createComposeCluster(options: ComposeOptions): Promise<Com
     compose,
     containerIdOf: async (service) => (await docker('ps', '--all', '--quiet', ...labelFiltersFor(service))).trim(),
     kubelab,
-    wrapper: (args, input) =>
+    runWrapper: (args, input) =>
       retryOnTimeout(args, () =>
         run(join(checkout, 'kubelab'), args, { cwd: checkout, env, input, timeoutMs: 2 * waitTimeoutMs }),
       ),
-    kubectl: createKubectl(findKubectls().at(-1) ?? 'kubectl', { kubeconfig, cacheDirectory: scratch }),
+    kubectl: createKubectl(findKubectls().at(-1) ?? 'kubectl', { kubeconfig, cacheDirectory: tempFolder }),
     untilReady: () =>
       until('all components are ready', () => kubelab('status'), { timeoutMs: waitTimeoutMs }),
     remove: async () => {
       await compose('down', '--volumes', '--remove-orphans', '--timeout=1');
-      rmSync(scratch, { recursive: true, force: true });
+      rmSync(tempFolder, { recursive: true, force: true });
     },
   };
 }
@@ -127,26 +127,26 @@ interface ComposeProgram {
 }
 
 /** Uses this machine's Compose if it has this version, and otherwise installs Compose from conda-forge. */
-async function locateCompose(version: ComposeOptions['version'], scratch: string): Promise<ComposeProgram> {
+async function locateCompose(version: ComposeOptions['version'], tempFolder: string): Promise<ComposeProgram> {
   if (version === '1.29') {
-    const standalone = await run('sh', ['-c', 'docker-compose version --short']);
-    if (!standalone.stdout.startsWith('1.29')) {
+    const versionResult = await run('sh', ['-c', 'docker-compose version --short']);
+    if (!versionResult.stdout.startsWith('1.29')) {
       const program = join(await fetchFromCondaForge('docker-compose=1.29'), 'bin/docker-compose');
-      symlinkSync(program, join(scratch, 'docker-compose'));
+      symlinkSync(program, join(tempFolder, 'docker-compose'));
     }
     // kubelab prefers the Compose plugin, so shadow the system's plugin with a broken user-level plugin to
     // force version 1.29.
-    mkdirSync(join(scratch, 'cli-plugins'));
-    symlinkSync('/bin/false', join(scratch, 'cli-plugins/docker-compose'));
-    const env = { DOCKER_CONFIG: scratch, PATH: `${scratch}:${process.env.PATH}` };
+    mkdirSync(join(tempFolder, 'cli-plugins'));
+    symlinkSync('/bin/false', join(tempFolder, 'cli-plugins/docker-compose'));
+    const env = { DOCKER_CONFIG: tempFolder, PATH: `${tempFolder}:${process.env.PATH}` };
     return { env, executable: { executablePath: 'docker-compose', standalone: true } };
   }
   const executable = { executablePath: 'docker' };
   if ((await run('docker', ['compose', 'version'])).code === 0) return { env: {}, executable };
-  mkdirSync(join(scratch, 'cli-plugins'));
+  mkdirSync(join(tempFolder, 'cli-plugins'));
   const plugin = join(await fetchFromCondaForge('docker-compose'), 'bin/docker-compose');
-  symlinkSync(plugin, join(scratch, 'cli-plugins/docker-compose'));
-  return { env: { DOCKER_CONFIG: scratch }, executable };
+  symlinkSync(plugin, join(tempFolder, 'cli-plugins/docker-compose'));
+  return { env: { DOCKER_CONFIG: tempFolder }, executable };
 }
 
 /**

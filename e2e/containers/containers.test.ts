@@ -15,8 +15,8 @@ import {
   waitForIncident,
 } from '../src/recorded-history.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
-import { takeSteps } from '../src/take-steps.js';
-import { afterComposeUp, composeUp, tour, withDocker } from '../src/tours.js';
+import { runSteps } from '../src/take-steps.js';
+import { afterComposeUp, composeUp, tourSteps, toDockerStep } from '../src/tours.js';
 import { chaosFaultTests, faultContractTests } from './chaos-faults.js';
 import { type ClusterTest, createComposeCluster, docker, findFreeSubnet, waitTimeoutMs } from './compose-cluster.js';
 import { courseTests } from './course.js';
@@ -29,14 +29,14 @@ import { blockUpstreamDns, takeTourWithDashboard } from './offline-tour.js';
 import { reconfigureTests, replaceMemberTest } from './reconfigure.js';
 import { restartTests } from './restarts.js';
 import { serviceTests } from './services.js';
-import { windowsCheckout } from './windows-checkout.js';
+import { createWindowsCheckout } from './windows-checkout.js';
 import { wrapperTests } from './wrapper.js';
 
 const buildMsMax = 900_000;
 const auditPolicy = `apiVersion: audit.k8s.io/v1
 kind: Policy
 rules: [{ level: Metadata, verbs: [create] }]`;
-const checkout = await windowsCheckout();
+const checkout = await createWindowsCheckout();
 const imageEnv = { KUBELAB_IMAGE: 'kubelab/e2e', BASE_IMAGE: process.env.BASE_IMAGE ?? 'kubelab/base' };
 const cluster = await createComposeCluster({
   project: 'kubelab-e2e',
@@ -57,7 +57,7 @@ const leakedFlows = new Map<string, string>();
 t.afterEach(async ({ name }) => {
   for (const flow of (await leakCounter?.flows()) ?? []) if (!leakedFlows.has(flow)) leakedFlows.set(flow, name);
 });
-let upOutput = () => '';
+let readUpOutput = () => '';
 
 t.teardown(async () => {
   for (const cleanUp of cleanUps.reverse()) await cleanUp();
@@ -73,17 +73,17 @@ t.test(
   async (t) => {
     t.not((await run('sh', ['-c', 'command -v node || command -v kubectl'], dockerOnlyShell)).code, 0);
     await cluster.compose('down', '--volumes', '--remove-orphans');
-    const up = runInBackground('sh', ['-c', `exec ${composeUp.command}`], dockerOnlyShell);
+    const upProcess = runInBackground('sh', ['-c', `exec ${composeUp.command}`], dockerOnlyShell);
     // Stopping `up` with SIGKILL leaves its containers running.
-    cleanUps.push(up.stop);
+    cleanUps.push(upProcess.stop);
     const hasPrintedLink = async () => {
-      const { stdout, stderr } = up.output();
+      const { stdout, stderr } = upProcess.output();
       if (composeUp.outputPattern.test(stdout)) return true;
       throw new Error(`${stdout.slice(-3_000)}\n${stderr.slice(-3_000)}`);
     };
     await until('the link is printed', hasPrintedLink, { timeoutMs: buildMsMax });
-    upOutput = () => up.output().stdout;
-    const containerLines = upOutput().match(/^[\w-]+ +\| .*/gm) ?? [];
+    readUpOutput = () => upProcess.output().stdout;
+    const containerLines = readUpOutput().match(/^[\w-]+ +\| .*/gm) ?? [];
     t.ok(containerLines.length > 0 && containerLines.length <= 40, 'the containers print at most 40 lines', {
       ours: containerLines,
     });
@@ -92,12 +92,12 @@ t.test(
       /\{"| [WE] |warning/i,
       'the container output has no JSON or warnings',
     );
-    await takeSteps(t, afterComposeUp, dockerOnlyShell);
-    const lastLines = up.output().stdout.split('\n').slice(-30).join('\n');
+    await runSteps(t, afterComposeUp, dockerOnlyShell);
+    const lastLines = upProcess.output().stdout.split('\n').slice(-30).join('\n');
     const [link = ''] = /http:\S+login\?token=\S+/.exec(lastLines) ?? [];
     t.ok(link, 'the link is among the last lines', { end: lastLines });
-    const signedIn = await fetch(link, { redirect: 'manual' });
-    t.match(signedIn.headers.get('set-cookie'), /HttpOnly/i, 'the link sets a session cookie');
+    const loginResponse = await fetch(link, { redirect: 'manual' });
+    t.match(loginResponse.headers.get('set-cookie'), /HttpOnly/i, 'the link sets a session cookie');
     cleanUps.push(await mockDockerHub(cluster));
   },
 );
@@ -114,7 +114,7 @@ t.test('containers killed in the tour appear as incidents, with pod logs and res
   t.strictSame(mainStepKindsOf(incident), nodeFailureSteps);
   // Kills that follow each other within half a second share an incident.
   t.match((await listIncidents(cluster)).map(({ title }) => title).join('\n'), /etcd-raft-\d \(the leader\)/);
-  await until('the first terminal tells it', async () => upOutput().includes(`Incident ${incident.id}: `), {
+  await until('the first terminal tells it', async () => readUpOutput().includes(`Incident ${incident.id}: `), {
     timeoutMs: waitTimeoutMs,
   });
   nodeLoss = { id: incident.id, traces: await readNodeLossRecords(cluster, incident.id) };
@@ -148,7 +148,7 @@ t.test('`kubelab status` suggests a fix for a node that was reconnected without 
   await docker('network', 'disconnect', cluster.network, containerId);
   await docker('network', 'connect', cluster.network, containerId);
   const findSuggestedCommand = async () =>
-    /unexpected IP address.*: '(docker .*)'/.exec((await cluster.wrapper(['status'])).stdout)?.[1];
+    /unexpected IP address.*: '(docker .*)'/.exec((await cluster.runWrapper(['status'])).stdout)?.[1];
   const remedy = await until('status names the cause', findSuggestedCommand, { timeoutMs: waitTimeoutMs });
   await mustRun('sh', ['-c', remedy], dockerOnlyShell);
   await t.resolves(cluster.untilReady());
@@ -157,7 +157,7 @@ t.test('`kubelab status` suggests a fix for a node that was reconnected without 
 runTests([...wrapperTests, ...failoverTests, ...serviceTests, ...nodeTests, ...faultContractTests, ...courseTests]);
 
 t.test('the tour in docs/start/tour.md works from the tools container', async (t) => {
-  await takeSteps(t, tour.map(withDocker), dockerOnlyShell);
+  await runSteps(t, tourSteps.map(toDockerStep), dockerOnlyShell);
   await cluster.kubectl('delete', '-f', `${checkout.path}/examples/web.yaml`);
 });
 
@@ -235,7 +235,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
 
   await t.test('the tour works from the checkout, with stock kubectl and non-default ports', async (t) => {
     // A brief run skips the tour's fault commands, which were already tested on the first cluster.
-    const steps = tour.filter(
+    const steps = tourSteps.filter(
       ({ command }) => !isBrief || !/kubelab (kill|pause|resume|start|chaos|incidents)/.test(command),
     );
     const checkoutSteps = steps.map((step) => ({
@@ -245,7 +245,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
         .replace('30080', '20080'),
     }));
     const env = { MAIN: `${root}/dist/kubelab.mjs`, DATA: secondCluster.dataFolder, KUBECONFIG: secondCluster.kubeconfig };
-    await takeSteps(t, checkoutSteps, { cwd: checkout.path, env });
+    await runSteps(t, checkoutSteps, { cwd: checkout.path, env });
   });
 
   await t.test(replaceMemberTest.title, (t) => replaceMemberTest.run(t, secondCluster));
@@ -254,7 +254,7 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
   // cluster.
   if (isBrief) return;
   await t.test('one command kills a node, and one brings it back', async (t) => {
-    const untilNode = (state: string) =>
+    const untilNodeState = (state: string) =>
       until(
         `node-3 is ${state}`,
         async () => (await secondCluster.kubectl('get', 'node', 'node-3')).includes(` ${state} `),
@@ -263,9 +263,9 @@ t.test('a second cluster of another size runs alongside the first, with docker-c
         },
       );
     await secondCluster.compose('kill', 'machine-3');
-    await untilNode('NotReady');
+    await untilNodeState('NotReady');
     await secondCluster.compose('start', 'machine-3');
-    await untilNode('Ready');
+    await untilNodeState('Ready');
     await t.resolves(secondCluster.untilReady());
   });
 });

@@ -8,22 +8,22 @@ import type { ClusterTest } from './compose-cluster.js';
 export const courseTests: readonly ClusterTest[] = [
   {
     title: 'an exercise fails its check until it is solved',
-    run: async (t, { wrapper, kubectl }) => {
-      t.match(await wrapper(['exercise', 'start', 'crash-loop']), { code: 0 });
-      t.match(await wrapper(['exercise', 'check']), { code: 1 });
+    run: async (t, { runWrapper, kubectl }) => {
+      t.match(await runWrapper(['exercise', 'start', 'crash-loop']), { code: 0 });
+      t.match(await runWrapper(['exercise', 'check']), { code: 1 });
       await kubectl('-n', 'exercise', 'set', 'env', 'deployment/web', 'CURRENCY=EUR');
-      t.match(await wrapper(['exercise', 'check', '--wait', '50s']), { code: 0 });
-      t.match(await wrapper(['exercise', 'end']), { code: 0 });
+      t.match(await runWrapper(['exercise', 'check', '--wait', '50s']), { code: 0 });
+      t.match(await runWrapper(['exercise', 'end']), { code: 0 });
     },
   },
   ...(isBrief ? ['removed-label'] : outageLabs).map(
     (name): ClusterTest => ({
       title: `outage lab ${name}`,
-      run: async (t, { wrapper }) => {
-        const result = await wrapper(['scenario', 'run', name]);
+      run: async (t, { runWrapper }) => {
+        const result = await runWrapper(['scenario', 'run', name]);
         t.equal(result.code, 0, 'all steps pass', result);
         await expectNoLabLeftovers(t, async (line) => {
-          const { code, stdout } = await wrapper(line.split(' '));
+          const { code, stdout } = await runWrapper(line.split(' '));
           return { code, output: stdout };
         });
       },
@@ -31,8 +31,8 @@ export const courseTests: readonly ClusterTest[] = [
   ),
   {
     title: 'the wrapper writes a site',
-    run: async (t, { wrapper, checkout }) => {
-      t.match(await wrapper(['site', 'new/public']), { code: 0 });
+    run: async (t, { runWrapper, checkout }) => {
+      t.match(await runWrapper(['site', 'new/public']), { code: 0 });
       t.ok(readdirSync(join(checkout, 'new/public')).includes('index.html'));
     },
   },

@@ -5,10 +5,10 @@ import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
 import { isBrief } from '../src/brief.js';
 import { readCredentials, sendRequest } from '../src/direct.js';
-import { startHttpLoad, type Load, listNames, measureOutageMs, writeLoad } from '../src/load.js';
+import { startHttpLoad, type Load, listNames, measureOutageMs, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
-import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
+import { untilVerdictIsClean, untilEchoRuns } from './echo-and-verdict.js';
 
 /** The pause between two client requests. It is long, so that the containers get enough CPU time. */
 const loadPauseMs = 150;
@@ -117,10 +117,10 @@ const victims: readonly Victim[] = [
 const nonCriticalKinds = [/^active /, /^(dns|chaos|history|dashboard)-/];
 const groupedKinds = isBrief ? [/^active /, /^(dns-|chaos-|history-|dashboard-|supervisor)/] : nonCriticalKinds;
 /** services.ts and nodes.ts also pause and kill these components, so a brief run skips them here. */
-const testedElsewhere = isBrief ? [/^(node|kube-proxy)-/] : [];
+const skippedKinds = isBrief ? [/^(node|kube-proxy)-/] : [];
 const victimGroups: readonly (readonly Victim[])[] = [
   ...victims
-    .filter(({ target }) => ![...groupedKinds, ...testedElsewhere].some((kindPattern) => kindPattern.test(target)))
+    .filter(({ target }) => ![...groupedKinds, ...skippedKinds].some((kindPattern) => kindPattern.test(target)))
     .map((victim) => [victim]),
   ...groupedKinds.map((kindPattern) => victims.filter(({ target }) => kindPattern.test(target))),
 ];
@@ -139,7 +139,7 @@ export function configMapWriter(cluster: ComposeCluster): (name: string) => Prom
 
 export function startLoad(cluster: ComposeCluster, prefix: string): { writes: Load; requests: Load } {
   return {
-    writes: writeLoad(configMapWriter(cluster), prefix, loadPauseMs),
+    writes: startWriteLoad(configMapWriter(cluster), prefix, loadPauseMs),
     requests: startHttpLoad(`http://127.0.0.1:${cluster.publishedPort(30_080)}/`, loadPauseMs),
   };
 }
@@ -192,13 +192,13 @@ const perKindTests = victimGroups.map(
         outages.push(`${title} ${Math.round(measureOutageMs(writes, injectedAtMs))} ms`);
       }
       await writes.stop();
-      const stored = await listNames(cluster.kubectl, 'configmaps');
-      const lostWrites = writes.attempts.filter(({ ok, what }) => ok && !stored.has(what));
+      const storedNames = await listNames(cluster.kubectl, 'configmaps');
+      const lostWrites = writes.attempts.filter(({ ok, what }) => ok && !storedNames.has(what));
       t.strictSame(lostWrites, [], `no acknowledged write is lost; the next one came after: ${outages.join(', ')}`);
       await untilEchoRuns(cluster);
       // The verdict runs in chaos-0, so it must be restarted if chaos-0 was hit.
       if (isTargeted('chaos-0')) await cluster.kubelab('verdict', 'start');
-      await untilClean(cluster);
+      await untilVerdictIsClean(cluster);
       t.pass('the verdict is clean');
     },
   }),
@@ -224,7 +224,7 @@ const longPartitionTest: ClusterTest = {
     await docker('network', 'connect', '--ip', `${subnetPrefix}.102`, network, machine);
     await kubectl('wait', '--for=condition=Ready', 'node/node-2', `--timeout=${waitTimeoutMs}ms`);
     await untilEchoRuns(cluster);
-    await untilClean(cluster);
+    await untilVerdictIsClean(cluster);
   },
 };
 

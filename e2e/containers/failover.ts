@@ -21,35 +21,35 @@ const reportedOutageTest: ClusterTest = {
   run: async (t, cluster) => {
     const leader = (await cluster.kubelab('which', 'leader')).trim();
     const createConfigMap = configMapWriter(cluster);
-    const servedAtMs: number[] = [];
+    const successTimesMs: number[] = [];
     // Writes are sent on a timer, so that a hanging write does not delay later writes. The longest gap
     // between successes is the outage.
     const write = () =>
       createConfigMap(`steady-${Date.now()}`).then(
-        () => servedAtMs.push(Date.now()),
+        () => successTimesMs.push(Date.now()),
         () => undefined,
       );
-    const writing = setInterval(write, writeEveryMs);
-    t.teardown(() => clearInterval(writing));
-    await until('writes succeed', async () => servedAtMs.length > 3, waitOptions);
-    const sinceMs = Date.now();
+    const writeTimer = setInterval(write, writeEveryMs);
+    t.teardown(() => clearInterval(writeTimer));
+    await until('writes succeed', async () => successTimesMs.length > 3, waitOptions);
+    const faultStartMs = Date.now();
     await pauseService(cluster, leader);
-    const successesBefore = servedAtMs.length;
-    const haveWritesResumed = async () => servedAtMs.length > successesBefore + 20;
+    const successesBefore = successTimesMs.length;
+    const haveWritesResumed = async () => successTimesMs.length > successesBefore + 20;
     const findIncident = async () => {
       const incidents: IncidentSummary[] = JSON.parse(await cluster.kubelab('incidents', '-o', 'json'));
       return incidents.findLast(
-        ({ subjects, lastMs }) => lastMs > sinceMs && subjects.includes(`component/${leader}`),
+        ({ subjects, lastMs }) => lastMs > faultStartMs && subjects.includes(`component/${leader}`),
       );
     };
     try {
       await until('writes succeed again', haveWritesResumed, waitOptions);
-      clearInterval(writing);
+      clearInterval(writeTimer);
       await until('a story names the leader', findIncident, { ...waitOptions, everyMs: 500 });
     } finally {
       await cluster.compose('unpause', leader);
     }
-    const observedOutageMs = Math.max(...servedAtMs.map((atMs, index) => atMs - (servedAtMs[index - 1] ?? atMs)));
+    const observedOutageMs = Math.max(...successTimesMs.map((atMs, index) => atMs - (successTimesMs[index - 1] ?? atMs)));
     const readReportedEffect = () => findIncident().then((found) => found?.state !== 'ongoing' && found?.effect);
     const { noWrites } = await until('the story has an effect', readReportedEffect, waitOptions);
     const reportedOutageMs = Math.max(0, ...noWrites.map(({ fromMs, toMs = Date.now() }) => toMs - fromMs));

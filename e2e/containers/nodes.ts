@@ -88,8 +88,8 @@ const networkTest: ClusterTest = {
     t.match(resolvedIps, `${cluster.subnetPrefix}.102`, "with dnsPolicy Default, a pod resolves its node's names");
     const url = `http://${await readPodField(cluster, 'server', 'status.podIP')}`;
     t.match(await fetchFromPod(cluster, 'client', url), 'Welcome to nginx');
-    const source = await readPodField(cluster, 'client', 'status.podIP');
-    const isLogged = async () => (await cluster.kubectl('logs', 'server')).includes(`${source} - `);
+    const clientIp = await readPodField(cluster, 'client', 'status.podIP');
+    const isLogged = async () => (await cluster.kubectl('logs', 'server')).includes(`${clientIp} - `);
     await until("nginx logs the client's own address", isLogged, waitOptions);
 
     const machine = await cluster.containerIdOf('machine-1');
@@ -149,7 +149,7 @@ const imagesTest: ClusterTest = {
     await cluster.kubelab('image', 'rm', 'greeter:1', 'greeter:2');
     t.match(await cluster.kubectl('exec', 'second', '--', 'cat', '/etc/greeting'), 'hello from the image');
     t.equal(await cluster.kubelab('image', 'pull', 'nginx'), 'Pulled image: nginx:latest\n');
-    const { stdout: imageList } = await cluster.wrapper(['images']);
+    const { stdout: imageList } = await cluster.runWrapper(['images']);
     t.match(imageList, /^nginx +latest .* registry$/m);
     t.notMatch(imageList, 'greeter');
   },

@@ -6,7 +6,7 @@ import type { Test } from 'tap';
 import { openDashboard } from '../src/browser.js';
 import { startHttpLoad } from '../src/load.js';
 import { type RunOptions, sleep } from '../src/run.js';
-import { takeSteps } from '../src/take-steps.js';
+import { runSteps } from '../src/take-steps.js';
 import { dockerTour } from '../src/tours.js';
 import type { ComposeCluster } from './compose-cluster.js';
 
@@ -38,13 +38,13 @@ export function blockUpstreamDns({ checkout }: ComposeCluster): void {
 export async function takeTourWithDashboard(
   t: Test,
   cluster: ComposeCluster,
-  shell: RunOptions,
+  shellOptions: RunOptions,
 ): Promise<void> {
   const afterKillsIndex = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose kill')) + 1;
   const restartIndex = dockerTour.findLastIndex(({ command }) => command.startsWith('docker compose start'));
-  await takeSteps(t, dockerTour.slice(0, afterKillsIndex), shell);
+  await runSteps(t, dockerTour.slice(0, afterKillsIndex), shellOptions);
   const lookupDelay = sleep(afterKillsMs);
-  await takeSteps(t, dockerTour.slice(afterKillsIndex, restartIndex), shell);
+  await runSteps(t, dockerTour.slice(afterKillsIndex, restartIndex), shellOptions);
   const { page, close } = await openDashboard(cluster);
   await lookupDelay;
   const client = startHttpLoad('http://127.0.0.1:30081/', 500);
@@ -62,5 +62,5 @@ export async function takeTourWithDashboard(
   } finally {
     await Promise.all([client.stop(), close()]);
   }
-  await takeSteps(t, dockerTour.slice(restartIndex), shell);
+  await runSteps(t, dockerTour.slice(restartIndex), shellOptions);
 }

@@ -6,15 +6,15 @@ import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { startLoad } from './docker-faults.js';
-import { untilClean, untilEchoRuns } from './echo-and-verdict.js';
+import { untilVerdictIsClean, untilEchoRuns } from './echo-and-verdict.js';
 
 /** Runs `./kubelab`, and checks that it succeeds and prints `expectedLine`. */
 async function expectChange(t: Test, cluster: ComposeCluster, command: string, expectedLine: string): Promise<void> {
-  t.match(await cluster.wrapper(command.split(' ')), { code: 0, stdout: `${expectedLine}\n` }, command);
+  t.match(await cluster.runWrapper(command.split(' ')), { code: 0, stdout: `${expectedLine}\n` }, command);
 }
 
 /** Returns the times at which the containers of components have started, by their names. */
-async function startTimesOf({ compose }: ComposeCluster): Promise<Record<string, string>> {
+async function readStartTimes({ compose }: ComposeCluster): Promise<Record<string, string>> {
   const ids = (await compose('ps', '--quiet')).trim().split('\n');
   const format = '--format={{index .Config.Labels "com.docker.compose.service"}} {{.State.StartedAt}}';
   const lines = (await docker('inspect', format, ...ids)).trim().split('\n');
@@ -30,7 +30,7 @@ const resizeTest: ClusterTest = {
     const { kubectl, kubelab, compose } = cluster;
     const { writes, requests } = startLoad(cluster, 'reshape');
     t.teardown(() => Promise.all([writes.stop(), requests.stop()]));
-    const initialStartTimes = await startTimesOf(cluster);
+    const initialStartTimes = await readStartTimes(cluster);
     await expectChange(t, cluster, 'add member', 'etcd-raft-3 added');
     if (!isBrief) await expectChange(t, cluster, 'add member', 'etcd-raft-4 added');
     await expectChange(t, cluster, 'add node --cpu=3 --zone=b', 'node-3 added');
@@ -44,11 +44,11 @@ const resizeTest: ClusterTest = {
       zoneNodes.items().map((item) => [item.at('metadata.name'), item.at('status.capacity.cpu')]),
       [['node-3', '3']],
     );
-    const startTimesAfterAdd = await startTimesOf(cluster);
+    const startTimesAfterAdd = await readStartTimes(cluster);
     t.has(startTimesAfterAdd, initialStartTimes, 'no container was started again');
     t.hasProps(startTimesAfterAdd, [isBrief ? 'etcd-raft-3' : 'etcd-raft-4', 'machine-4', 'node-4', 'kube-proxy-4']);
     await compose('up', '--detach');
-    t.strictSame(await startTimesOf(cluster), startTimesAfterAdd, '`docker compose up` restarts no container');
+    t.strictSame(await readStartTimes(cluster), startTimesAfterAdd, '`docker compose up` restarts no container');
 
     await expectChange(t, cluster, 'remove etcd-raft-0', 'etcd-raft-0 removed');
     await expectChange(t, cluster, 'remove node-1', 'node-1 removed');
@@ -56,7 +56,7 @@ const resizeTest: ClusterTest = {
     await expectChange(t, cluster, 'remove node-4 --no-wait', 'node-4 will be removed');
     await compose('kill', 'supervisor');
     const suggestsFinish = async () => {
-      const { stdout, stderr } = await cluster.wrapper(['status']);
+      const { stdout, stderr } = await cluster.runWrapper(['status']);
       if (stdout.includes('If that command was interrupted')) return true;
       throw new Error(`${stderr}${stdout}`);
     };
@@ -67,20 +67,20 @@ const resizeTest: ClusterTest = {
     t.strictSame(parseRunningMembers(status), ['etcd-raft-1', 'etcd-raft-2', 'etcd-raft-3']);
     t.strictSame([...(await listNames(kubectl, 'nodes'))], ['node-2', 'node-3']);
     t.notMatch(status, 'finish');
-    const { 'cloud-controller-manager-2': movedStartTime, ...otherStartTimes } = await startTimesOf(cluster);
+    const { 'cloud-controller-manager-2': movedStartTime, ...otherStartTimes } = await readStartTimes(cluster);
     t.ok(movedStartTime, 'node-3 has taken the cloud-controller-manager of node-1');
     t.has(startTimesAfterAdd, otherStartTimes, 'the other containers kept running');
     t.notMatch(Object.keys(otherStartTimes).join(), /etcd-raft-[04]|(machine|node|kube-proxy)-[14]/);
     t.notMatch(await docker('volume', 'ls'), volumeOf(cluster, 'node-1'));
     await writes.stop();
-    const stored = await listNames(kubectl, 'configmaps');
+    const storedNames = await listNames(kubectl, 'configmaps');
     t.strictSame(
-      writes.attempts.filter(({ ok, what }) => ok && !stored.has(what)),
+      writes.attempts.filter(({ ok, what }) => ok && !storedNames.has(what)),
       [],
       'no acknowledged write is lost',
     );
     await untilEchoRuns(cluster);
-    await untilClean(cluster);
+    await untilVerdictIsClean(cluster);
   },
 };
 
@@ -93,8 +93,8 @@ const restoreTest: ClusterTest = {
     const hasWritten = async () => writes.attempts.some(({ ok }) => ok);
     await until('a write is acknowledged', hasWritten, { timeoutMs: waitTimeoutMs });
     const acknowledgedWrites = writes.attempts.filter(({ ok }) => ok);
-    t.match(await cluster.wrapper(['backup', 'lab.tar']), { code: 0 });
-    await untilClean(cluster);
+    t.match(await cluster.runWrapper(['backup', 'lab.tar']), { code: 0 });
+    await untilVerdictIsClean(cluster);
     await kubelab('verdict', 'stop');
     await kubectl('create', 'configmap', 'after-backup');
 
@@ -103,21 +103,21 @@ const restoreTest: ClusterTest = {
     await docker('volume', 'rm', ...lostMembers.map((name) => volumeOf(cluster, name)));
     await compose('up', '--detach', '--no-deps', ...lostMembers);
     const reportsLoss = async () =>
-      /the data of .* is lost.* restore FILE/.test((await cluster.wrapper(['status'])).stdout);
+      /the data of .* is lost.* restore FILE/.test((await cluster.runWrapper(['status'])).stdout);
     await until('status reports the lost data', reportsLoss, { timeoutMs: waitTimeoutMs });
-    const { code, stderr } = await cluster.wrapper(['restore', 'lab.tar', '--yes']);
+    const { code, stderr } = await cluster.runWrapper(['restore', 'lab.tar', '--yes']);
     t.equal(code, 0, 'the restore succeeds', { stderr });
     await cluster.untilReady();
-    const stored = await listNames(kubectl, 'configmaps');
+    const storedNames = await listNames(kubectl, 'configmaps');
     t.strictSame(
-      acknowledgedWrites.filter(({ what }) => !stored.has(what)),
+      acknowledgedWrites.filter(({ what }) => !storedNames.has(what)),
       [],
       'no write from before the backup is lost',
     );
-    t.notOk(stored.has('after-backup'));
+    t.notOk(storedNames.has('after-backup'));
     await kubelab('verdict', 'start');
     await untilEchoRuns(cluster);
-    await untilClean(cluster);
+    await untilVerdictIsClean(cluster);
   },
 };
 
@@ -145,7 +145,7 @@ export const replaceMemberTest: ClusterTest = {
       damageScript,
     );
     await cluster.compose('start', 'etcd-raft-1');
-    t.match(await cluster.wrapper(['replace', 'etcd-raft-1']), {
+    t.match(await cluster.runWrapper(['replace', 'etcd-raft-1']), {
       code: 0,
       stdout: 'etcd-raft-1 replaced\n',
       stderr: /update it for 'docker compose': COMPOSE_FILE=.*:\.compose\/shape2\.yml/,

@@ -10,7 +10,7 @@ import { untilEchoRuns } from './echo-and-verdict.js';
 
 const recreateCommand = 'docker compose up -d --force-recreate';
 
-const shell = ({ checkout, env }: ComposeCluster, command: string): Promise<string> =>
+const runShell = ({ checkout, env }: ComposeCluster, command: string): Promise<string> =>
   mustRun('sh', ['-c', command], { cwd: checkout, env, timeoutMs: 2 * waitTimeoutMs });
 
 async function untilRecovered(cluster: ComposeCluster): Promise<void> {
@@ -23,7 +23,7 @@ async function untilRecovered(cluster: ComposeCluster): Promise<void> {
 const recoveryTest = (command: string): ClusterTest => ({
   title: `the cluster recovers after: ${command}`,
   run: async (t, cluster) => {
-    await shell(cluster, command);
+    await runShell(cluster, command);
     await t.resolves(untilRecovered(cluster));
   },
 });
@@ -35,14 +35,14 @@ const recoveryTest = (command: string): ClusterTest => ({
 const repairHintTest = (command: string): ClusterTest => ({
   title: `status prints one command that repairs the cluster after: ${command}`,
   run: async (t, cluster) => {
-    await shell(cluster, command);
+    await runShell(cluster, command);
     const findSuggestedCommand = async () => {
-      const { stdout } = await cluster.wrapper(['status']);
+      const { stdout } = await cluster.runWrapper(['status']);
       const [suggestion, ...otherSuggestions] = stdout.match(/docker compose [^']+/g) ?? [];
       if (suggestion === undefined || otherSuggestions.length > 0) throw new Error(stdout);
       return suggestion;
     };
-    await shell(cluster, await until('status prints one command', findSuggestedCommand, { timeoutMs: waitTimeoutMs }));
+    await runShell(cluster, await until('status prints one command', findSuggestedCommand, { timeoutMs: waitTimeoutMs }));
     await t.resolves(untilRecovered(cluster));
   },
 });

@@ -31,7 +31,7 @@ function sendRequest(cluster: ComposeCluster, defaultPort: number): Promise<numb
 
 /** Waits until six requests to each port succeed at once, which is two for each pod. */
 async function untilServed(cluster: ComposeCluster, situation: string, timeoutMs: number): Promise<number> {
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   const ports = [echoPort, localPort, ingressPort, secureIngressPort].flatMap((port) =>
     Array<number>(6).fill(port),
   );
@@ -44,7 +44,7 @@ async function untilServed(cluster: ComposeCluster, situation: string, timeoutMs
     return true;
   };
   await until(`Services answer ${situation}`, allSucceed, { timeoutMs });
-  return Math.round(performance.now() - startedMs);
+  return Math.round(performance.now() - startedAtMs);
 }
 
 const kubectl = (cluster: ComposeCluster, ...args: readonly string[]) =>
@@ -101,10 +101,10 @@ export const serviceTests: readonly ClusterTest[] = [
         { timeoutMs: waitTimeoutMs },
       );
       t.match(await sendRequest(cluster, 30_099), /^ECONN/, 'a port without a Service fails at once');
-      const urls = await cluster.kubelab('services', '-n', namespace);
+      const servicesOutput = await cluster.kubelab('services', '-n', namespace);
       for (const port of [echoPort, localPort, ingressPort])
-        t.match(urls, `http://127.0.0.1:${cluster.publishedPort(port)}`);
-      t.match(urls, /far +NodePort +80\/TCP +<none>/);
+        t.match(servicesOutput, `http://127.0.0.1:${cluster.publishedPort(port)}`);
+      t.match(servicesOutput, /far +NodePort +80\/TCP +<none>/);
       const describeOutput = await kubectl(cluster, 'describe', 'service', 'local', 'far');
       t.match(describeOutput, `80/TCP=127.0.0.1:${cluster.publishedPort(localPort)}`);
       t.match(describeOutput, 'its NodePort 32000 is not published');

@@ -25,7 +25,7 @@ export interface WindowsCheckout {
  * line endings, as if .gitattributes were missing, except the `kubelab` script, which the local shell must be
  * able to run.
  */
-export async function windowsCheckout(): Promise<WindowsCheckout> {
+export async function createWindowsCheckout(): Promise<WindowsCheckout> {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-crlf-'));
   const path = join(folder, 'my kubelab');
   const git = (...args: readonly string[]) =>

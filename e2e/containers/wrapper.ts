@@ -6,28 +6,28 @@ import { join } from 'node:path';
 import { run, until } from '../src/run.js';
 import { type ClusterTest, docker, waitTimeoutMs } from './compose-cluster.js';
 
-const watch = 'kubectl get leases --all-namespaces --watch';
+const watchCommand = 'kubectl get leases --all-namespaces --watch';
 
 const idleContainerTest: ClusterTest = {
   title: './kubelab reuses the idle container, leaves no process in it, and works without it',
   run: async (t, cluster) => {
     const container = await cluster.containerIdOf('cli');
-    const isWatching = async () => (await docker('top', container, '-eo', 'pid,args')).includes(watch);
+    const isWatching = async () => (await docker('top', container, '-eo', 'pid,args')).includes(watchCommand);
     const untilWatchExits = () =>
       until('the watch exits', async () => !(await isWatching()), { timeoutMs: waitTimeoutMs });
     const options = { cwd: cluster.checkout, env: { ...process.env, ...cluster.env } };
-    const wrapper = spawn(join(cluster.checkout, 'kubelab'), watch.split(' '), options);
+    const wrapper = spawn(join(cluster.checkout, 'kubelab'), watchCommand.split(' '), options);
     await once(wrapper.stdout, 'data');
     t.ok(await isWatching(), 'the command runs in the idle container');
     wrapper.kill('SIGTERM');
     t.strictSame(await once(wrapper, 'exit'), [143, null]);
     await untilWatchExits();
-    t.match(await run('sh', ['-c', `./kubelab ${watch} | head -n 1`], { ...options, env: cluster.env }), {
+    t.match(await run('sh', ['-c', `./kubelab ${watchCommand} | head -n 1`], { ...options, env: cluster.env }), {
       stdout: /^NAMESPACE/,
     });
     await untilWatchExits();
     await cluster.compose('kill', 'cli');
-    t.match(await cluster.wrapper(['which', 'leader']), { code: 0, stdout: /^etcd-raft-\d\n$/ });
+    t.match(await cluster.runWrapper(['which', 'leader']), { code: 0, stdout: /^etcd-raft-\d\n$/ });
     await docker('start', container);
   },
 };

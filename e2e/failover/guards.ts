@@ -5,10 +5,10 @@
 import { readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Test } from 'tap';
-import { failoverExamples, kubelabEntry, scratchFolder } from '../src/failover.js';
+import { failoverExamples, kubelabEntry, createScratchFolder } from '../src/failover.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 
-const succeeding = "setInterval(() => console.log('kubelab ok'), 100);";
+const reportOkScript = "setInterval(() => console.log('kubelab ok'), 100);";
 const exitOnSigterm = (code: number) => `process.on('SIGTERM', () => process.exit(${code}));`;
 const scriptContainer = (code: string) => ({ image: 'kubelab/node', args: ['-e', code] });
 const makeClientJob = (code: string) => ({
@@ -42,7 +42,7 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
   ['exits early', { client: scriptContainer("console.log('goodbye')") }, 1, /exited with code 0 before.*goodbye/s],
   [
     'ignores SIGTERM',
-    { client: { job: makeClientJob(`${succeeding} process.on('SIGTERM', () => {})`) } },
+    { client: { job: makeClientJob(`${reportOkScript} process.on('SIGTERM', () => {})`) } },
     1,
     /hung or ignored/,
   ],
@@ -70,7 +70,7 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
 ];
 
 export async function checkGuards(t: Test): Promise<void> {
-  const folder = await scratchFolder(t);
+  const folder = await createScratchFolder(t);
   const scenarioFile = join(folder, 'test.json');
   const setupScenario = {
     cluster: { nodes: 1 },

@@ -21,10 +21,10 @@ const faultDurationMs = 10_000;
 const settleMs = 5_000;
 
 const filters = (process.env.KUBELAB_ROWS ?? '').split(' ').filter(Boolean);
-const unknown = filters.find((filter) => !matrixRows.some(({ name }) => name.includes(filter)));
-if (unknown !== undefined)
+const unmatchedFilter = filters.find((filter) => !matrixRows.some(({ name }) => name.includes(filter)));
+if (unmatchedFilter !== undefined)
   throw new Error(
-    `no row matches ${unknown}; the rows are:\n${matrixRows.map(({ name }) => name).join('\n')}`,
+    `no row matches ${unmatchedFilter}; the rows are:\n${matrixRows.map(({ name }) => name).join('\n')}`,
   );
 const selectedRows = matrixRows.filter(({ name }) => filters.length === 0 || filters.some((filter) => name.includes(filter)));
 const cluster = await createComposeCluster({

@@ -67,8 +67,8 @@ const dockerActions: Readonly<Record<string, DockerAction>> = {
 };
 
 function buildDockerRows({ kind, services, hasOwnNetwork, role }: ContainerType): MatrixRow[] {
-  const usable = Object.entries(dockerActions).filter(([verb]) => hasOwnNetwork || verb !== 'disconnect');
-  return usable.flatMap(([verb, runAction]) =>
+  const usableActions = Object.entries(dockerActions).filter(([verb]) => hasOwnNetwork || verb !== 'disconnect');
+  return usableActions.flatMap(([verb, runAction]) =>
     ['one', 'all'].slice(0, services.length).map((extent) => ({
       name: `${verb}-${kind}-${extent}`,
       inject: async (cluster) => {

@@ -1,12 +1,12 @@
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { PassThrough, Readable } from 'node:stream';
-import { builtInKubectl, createHttpsLink, type Server, userFiles } from '@kubelab/kubectl';
+import { builtInKubectl, createHttpsLink, type Server, createFileReader } from '@kubelab/kubectl';
 import { createRealWorld } from '@kubelab/world';
 
 const world = createRealWorld({ host: 'test' });
 
-export function serverOf(kubeconfig: string): Server {
+export function readServerConfig(kubeconfig: string): Server {
   const text = readFileSync(kubeconfig, 'utf8');
   const readField = (name: string) => new RegExp(`${name}"?: "?([^"\\s]+)`).exec(text)?.[1] ?? '';
   const readPem = (name: string) => Buffer.from(readField(`${name}-data`), 'base64').toString();
@@ -32,15 +32,15 @@ export function startBuiltInKubectl(
   { server, directory, input = '', inputIsTerminal = false }: KubectlOptions,
 ) {
   const output = { stdout: '', stderr: '', combined: '' };
-  const writer = (name: 'stdout' | 'stderr') => (bytes: Uint8Array | string) => {
+  const makeWriter = (name: 'stdout' | 'stderr') => (bytes: Uint8Array | string) => {
     output[name] += Buffer.from(bytes).toString();
     output.combined += Buffer.from(bytes).toString();
   };
-  const [write, warn] = [writer('stdout'), writer('stderr')];
+  const [write, writeStderr] = [makeWriter('stdout'), makeWriter('stderr')];
   const stdio = {
     stdin: Readable.from([Buffer.from(input)]),
     stdout: new PassThrough().on('data', write),
-    stderr: new PassThrough().on('data', warn),
+    stderr: new PassThrough().on('data', writeStderr),
   };
   const abortController = new AbortController();
   const connectionTo = (url = server.url) => {
@@ -55,13 +55,13 @@ export function startBuiltInKubectl(
     command: './kubelab',
     terminal: {
       print: (line: string) => write(`${line}\n`),
-      progress: (line: string) => warn(`${line}\n`),
+      progress: (line: string) => writeStderr(`${line}\n`),
       write,
       colour: false,
     },
     clock: world.clock,
     timers: world.timers,
-    readFiles: userFiles(world.disk, (path) => resolve(directory, path)),
+    readFiles: createFileReader(world.disk, (path) => resolve(directory, path)),
     readStdin: async () => Buffer.from(input),
     edit: async (_name: string, text: string) => Buffer.from(text.replaceAll('old', 'new')),
   };

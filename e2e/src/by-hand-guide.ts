@@ -23,7 +23,7 @@ export function readGuideSteps(): Step[] {
 export async function runGuideStep(shell: GuideShell, step: Step, command = step.command): Promise<void> {
   const expectedCode = step.expectedLines.some((line) => errorLinePattern.test(line)) ? 1 : 0;
   const attempt = async () => {
-    const { output, code } = await shell.type(command);
+    const { output, code } = await shell.runLine(command);
     const difference = describeMismatch(step.expectedLines, toTranscriptLines(output, 0), '');
     if (difference === undefined && code === expectedCode) return true;
     throw new Error(`'${command}' ended with ${code}; ${difference ?? 'its output is right'}:\n${output}`);

@@ -9,7 +9,7 @@ import { fetchHelmAndKubectl } from './foreign-clients.js';
 import { startLearnerShell } from './learner-shell.js';
 
 /** The in-browser terminal shows this many lines below a command, at 1366 x 768. */
-const visibleLines = 9;
+const visibleLineCount = 9;
 /** On a real cluster, these commands are retried until the expected output appears, as a reader would do. */
 const readOnlyCommand = /^(sleep \d+; )?(kubectl (get|describe|logs|exec)|kubelab (which|why))\b/;
 const attemptsMax = 20;
@@ -42,7 +42,7 @@ export async function runChapterInTab(t: Test, runLine: RunLine, file: string): 
     for (const { line, comment } of commands.map(splitComment)) {
       await runLine('sleep 1');
       const result = await runLine(line);
-      const output = result.output.split('\n', visibleLines).join('\n');
+      const output = result.output.split('\n', visibleLineCount).join('\n');
       t.ok(hasExpectedResult(comment, { code: result.code, output }), line, result);
     }
   }

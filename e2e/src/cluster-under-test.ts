@@ -58,8 +58,8 @@ export class ClusterUnderTest {
 
   async components(): Promise<readonly Component[]> {
     // The supervisor listens at a fixed offset from the cluster's base port.
-    const supervisor = `127.0.0.1:${this.#cluster.port + 52}`;
-    const status = (await this.#request(supervisor, 'supervisor.status')) as { components: Component[] };
+    const supervisorAddress = `127.0.0.1:${this.#cluster.port + 52}`;
+    const status = (await this.#request(supervisorAddress, 'supervisor.status')) as { components: Component[] };
     return status.components;
   }
 
@@ -67,12 +67,12 @@ export class ClusterUnderTest {
     return this.#findComponent(`called ${name}`, (component) => component.name === name);
   }
 
-  withRole(kind: string, role: string): Promise<Component> {
+  findByRole(kind: string, role: string): Promise<Component> {
     return this.#findComponent(`${role} ${kind}`, (component) => component.kind === kind && component.role === role);
   }
 
   /** Returns the faults that are active on a component. */
-  async suffers(name: string): Promise<ReportedFaults> {
+  async activeFaultsOf(name: string): Promise<ReportedFaults> {
     return (await this.#request((await this.component(name)).address, 'debug.faults')) as ReportedFaults;
   }
 
@@ -121,9 +121,9 @@ export class ClusterUnderTest {
   async timeWrite(): Promise<{ readonly name: string; readonly tookMs: number }> {
     this.#writeCount += 1;
     const name = `probe-${this.#writeCount}`;
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     await this.#cluster.kubectl()('create', 'configmap', name, '--request-timeout=3s');
-    return { name, tookMs: performance.now() - startedMs };
+    return { name, tookMs: performance.now() - startedAtMs };
   }
 
   async close(): Promise<void> {

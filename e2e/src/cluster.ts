@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { withoutDockerHub } from '@kubelab/registry/mock';
+import { blockDockerHub } from '@kubelab/registry/mock';
 import { createKubectl, defaultKubectl, type Kubectl } from './kubectl.js';
 import { retryOnTimeout } from './observers.js';
 import { type BackgroundCommand, type Result, requireSuccess, run, runInBackground, sleep, until } from './run.js';
@@ -16,7 +16,7 @@ const portReleaseMs = 30_000;
  * which a healthy component can exceed on a busy machine.
  */
 const unresponsiveRetries = 5;
-/** How long `withRole` waits, because no component has the role during a leader election. */
+/** How long `waitForRole` waits, because no component has the role during a leader election. */
 const electionMsMax = 30_000;
 const portInUsePattern = /port \d+ on 127\.0\.0\.1, which .* needs, is in use/;
 
@@ -47,7 +47,7 @@ export interface TestCluster {
   components(): Promise<ComponentState[]>;
   component(name: string): Promise<ComponentState>;
   /** Waits for a component with this kind and role, such as the Raft leader or the active scheduler. */
-  withRole(kind: string, role: string): Promise<ComponentState>;
+  waitForRole(kind: string, role: string): Promise<ComponentState>;
   untilReady(timeoutMs?: number): Promise<void>;
   /**
    * Uses the kubectl at `path`. Default: the newest installed kubectl, or kubelab's built-in kubectl if none
@@ -77,7 +77,7 @@ interface ClusterConfig {
  * One replica of each component, for tests that need no failover. Each process costs CPU time, both to start
  * and while it is idle.
  */
-export const unreplicated: ClusterConfig = {
+export const unreplicatedConfig: ClusterConfig = {
   members: 1,
   apiservers: 1,
   schedulers: 1,
@@ -86,7 +86,7 @@ export const unreplicated: ClusterConfig = {
 
 /** Only the components that run pods and Services. */
 export const minimalConfig: ClusterConfig = {
-  ...unreplicated,
+  ...unreplicatedConfig,
   without: ['cloud-controller-manager', 'dns', 'chaos', 'history', 'dashboard'],
 };
 
@@ -144,7 +144,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
       runInBackground(process.execPath, [cliPath, '--data', dataDirectory, ...args]),
     components,
     component: (name) => findComponent(`called ${name}`, (component) => component.name === name),
-    withRole: (kind, role) => {
+    waitForRole: (kind, role) => {
       const findHolder = () => findComponent(`${role} ${kind}`, (c) => c.kind === kind && c.role === role);
       return until(`one ${kind} is ${role}`, findHolder, { timeoutMs: electionMsMax });
     },
@@ -160,7 +160,7 @@ export function testCluster(options: TestClusterOptions): TestCluster {
       // Tests must not resolve names outside of the cluster.
       args.push('--dns-upstream', 'none');
       if (options.config !== undefined) args.push(...writeConfigFlags(dataDirectory, options.config));
-      withoutDockerHub(dataDirectory);
+      blockDockerHub(dataDirectory);
       if (!options.usesDefaultRuntime && !flags.includes('--runtime')) args.push('--runtime', 'process');
       // If the test is killed, it cannot stop its cluster. This flag lets the cluster stop itself.
       const start = () => kubelabResult(...args, '--until-exit-of', String(process.pid), ...flags);

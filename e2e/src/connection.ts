@@ -137,16 +137,16 @@ export class Connection {
     };
   }
 
-  /** Returns the body, or undefined for the `tolerated` codes. Throws a RequestError for other failures. */
+  /** Returns the body, or undefined for the `toleratedCodes` codes. Throws a RequestError for other failures. */
   async callOrThrow(
     method: string,
     path: string,
     callOptions?: CallOptions,
-    tolerated: readonly number[] = [],
+    toleratedCodes: readonly number[] = [],
   ): Promise<unknown> {
     const response = await this.call(method, path, callOptions);
     if (response.code >= 200 && response.code < 300) return response.body;
-    if (tolerated.includes(response.code)) return undefined;
+    if (toleratedCodes.includes(response.code)) return undefined;
     throw new Refusal(`${method} ${path}`, response);
   }
 
@@ -167,13 +167,13 @@ export class Connection {
         : { 'Content-Type': callOptions.type ?? 'application/json', 'Content-Length': Buffer.byteLength(body) }),
       ...callOptions.headers,
     };
-    const secure = url.protocol === 'https:';
+    const isHttps = url.protocol === 'https:';
     return new Promise((resolve, reject) => {
-      const options = { method, headers, timeout: requestTimeoutMs, ...(secure ? { agent } : {}) };
-      const sent = (secure ? request : requestPlain)(url, options, resolve);
-      sent.on('timeout', () => sent.destroy(new Error(`no answer to ${method} ${path}`)));
-      sent.on('error', reject);
-      sent.end(body);
+      const options = { method, headers, timeout: requestTimeoutMs, ...(isHttps ? { agent } : {}) };
+      const clientRequest = (isHttps ? request : requestPlain)(url, options, resolve);
+      clientRequest.on('timeout', () => clientRequest.destroy(new Error(`no answer to ${method} ${path}`)));
+      clientRequest.on('error', reject);
+      clientRequest.end(body);
     });
   }
 

@@ -33,7 +33,7 @@ async function expectUnsolved(t: Test, runLine: RunLine, message: string): Promi
  * Starts and solves each chosen exercise in one cluster. `t` must be a subtest: tap tears down an idle root
  * test.
  */
-export async function tryExercises(
+export async function testExercises(
   t: Test,
   runLine: RunLine,
   isChosen: (exercise: ExerciseSummary, index: number) => boolean,
@@ -44,7 +44,7 @@ export async function tryExercises(
   t.strictSame(invalid, []);
   t.ok(exercises.some(isChosen));
   for (const { name, topic } of exercises.filter(isChosen))
-    await t.test(name, (t) => tryExercise(t, runLine, name, topic === 'Pods' ? 15 : 2));
+    await t.test(name, (t) => testExercise(t, runLine, name, topic === 'Pods' ? 15 : 2));
   await mustRunLine(runLine, 'kubelab exercise end');
   t.notMatch(await mustRunLine(runLine, 'kubectl get namespaces'), /exercise/);
 }
@@ -53,7 +53,7 @@ export async function tryExercises(
  * First waits for `idleSeconds`, to check that probes or restarts do not solve the exercise without the
  * learner.
  */
-async function tryExercise(t: Test, runLine: RunLine, name: string, idleSeconds: number): Promise<void> {
+async function testExercise(t: Test, runLine: RunLine, name: string, idleSeconds: number): Promise<void> {
   await mustRunLine(runLine, `kubelab exercise start ${name}`);
   await mustRunLine(runLine, `sleep ${idleSeconds}`);
   await expectUnsolved(t, runLine, 'the check fails at first');
@@ -78,7 +78,7 @@ async function tryExercise(t: Test, runLine: RunLine, name: string, idleSeconds:
  * Checks the alternative fixes that an exercise lists, both correct and wrong. The exercise is restarted for
  * each fix.
  */
-export async function tryRepairs(t: Test, runLine: RunLine, name: string): Promise<void> {
+export async function testRepairs(t: Test, runLine: RunLine, name: string): Promise<void> {
   const { disk } = createRealWorld({ host: 'test' });
   const { scenario } = await readExerciseFile(disk, join(root, `examples/exercises/${name}.yaml`));
   t.ok(scenario.repairs.wrong.length > 0, 'the exercise lists at least one wrong fix');

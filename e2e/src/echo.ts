@@ -40,7 +40,7 @@ export async function listReadyPods(
     }));
 }
 
-export async function untilPods(kubectl: Kubectl, count: number) {
+export async function untilPodsReady(kubectl: Kubectl, count: number) {
   return until(
     `${count} pods are ready`,
     async () => {

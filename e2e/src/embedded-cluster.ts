@@ -55,11 +55,11 @@ export function embeddedCluster({ nodes }: { readonly nodes: number }): Embedded
     },
     up: async () => {
       const mainScript = fileURLToPath(new URL('./embedded-main.js', import.meta.url));
-      const started = fork(mainScript, [String(nodes)], { execArgv: [] });
-      child = started;
+      const clusterProcess = fork(mainScript, [String(nodes)], { execArgv: [] });
+      child = clusterProcess;
       access = await new Promise<ClusterAccess>((resolve, reject) => {
-        started.once('message', (message: ClusterAccess) => resolve(message));
-        started.once('exit', (code) => reject(new Error(`the cluster ended with ${code} while starting`)));
+        clusterProcess.once('message', (message: ClusterAccess) => resolve(message));
+        clusterProcess.once('exit', (code) => reject(new Error(`the cluster ended with ${code} while starting`)));
       });
     },
     remove: async () => {

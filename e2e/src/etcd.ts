@@ -165,7 +165,7 @@ export function startEtcd(
   const { name, dataDirectory, ports, pki, flags = [] } = options;
   const clientUrl = `${pki === undefined ? 'http' : 'https'}://127.0.0.1:${ports.client}`;
   const peerUrl = etcdPeerUrl(options);
-  const tls =
+  const tlsFlags =
     pki === undefined
       ? []
       : [
@@ -193,7 +193,7 @@ export function startEtcd(
     peerUrl,
     '--initial-cluster',
     `${name}=${peerUrl}`,
-    ...tls,
+    ...tlsFlags,
     ...flags,
   ];
   return spawnStore('etcd', args, {
@@ -219,7 +219,7 @@ async function spawnStore(
   const stderrChunks: Buffer[] = [];
   child.stderr.on('data', (chunk: Buffer) => stderrChunks.push(chunk));
   const etcdctl = createEtcdctl(environment);
-  const withShortTimeout = createEtcdctl({
+  const probeEtcdctl = createEtcdctl({
     ...environment,
     ETCDCTL_COMMAND_TIMEOUT: '1s',
     ETCDCTL_DIAL_TIMEOUT: '1s',
@@ -230,7 +230,7 @@ async function spawnStore(
       `${command} answers`,
       async () => {
         if (child.exitCode !== null) throw new Error(Buffer.concat(stderrChunks).toString());
-        const { code, stderr } = await withShortTimeout.result('endpoint', 'status');
+        const { code, stderr } = await probeEtcdctl.result('endpoint', 'status');
         if (code !== 0) throw new Error(stderr);
         return true;
       },

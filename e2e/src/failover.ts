@@ -32,7 +32,7 @@ export const expectedFailures: Readonly<Record<string, Readonly<Record<string, R
   'key-value/etcd': {},
 };
 
-export async function scratchFolder(t: Test): Promise<string> {
+export async function createScratchFolder(t: Test): Promise<string> {
   const folder = await mkdtemp('/var/tmp/failover-');
   t.teardown(() => rm(folder, { recursive: true, force: true }));
   return folder;
@@ -47,7 +47,7 @@ export async function checkExample(
   name: string,
   flags = ['--scenario', join(failoverExamples, `${name}.yaml`)],
 ): Promise<{ fixes?: unknown }> {
-  const folder = await scratchFolder(t);
+  const folder = await createScratchFolder(t);
   const reportFolder = join(folder, 'report');
   const args = [kubelabEntry, 'test', ...flags, '--directory', folder, '--report', reportFolder];
   const { code, stdout, stderr } = await run(process.execPath, args, { timeoutMs: 900_000 });
@@ -72,8 +72,8 @@ function checkMetrics(t: Test, { faults, figures }: ReportedCase, log: string): 
   const faultAtMs = faults[0]?.fromMs ?? 0;
   const captureAll = (pattern: RegExp) => Array.from(log.matchAll(pattern), ([, text = '']) => text);
   const errorTimes = captureAll(/^(\S+) kubelab (?:fail|unknown)/gm).filter((time) => Date.parse(time) >= faultAtMs);
-  const successes = captureAll(/^(\S+) kubelab ok/gm).map(Date.parse);
-  const gapsMs = successes.map((ms, index) => (ms < faultAtMs ? 0 : ms - (successes[index - 1] ?? ms)));
+  const successTimesMs = captureAll(/^(\S+) kubelab ok/gm).map(Date.parse);
+  const gapsMs = successTimesMs.map((ms, index) => (ms < faultAtMs ? 0 : ms - (successTimesMs[index - 1] ?? ms)));
   const valuesRead = new Set(captureAll(/kubelab read (.*)/g).flatMap((values) => values.split(' ')));
   const lostWrites = captureAll(/kubelab ok write=(\S+)/g).filter((value) => !valuesRead.has(value));
   t.strictSame(

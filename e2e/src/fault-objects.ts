@@ -2,7 +2,7 @@
  * One fault of each kind. Their targets exist in every test cluster, whether it runs
  * as processes or in containers.
  */
-const specs: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
+const faultSpecs: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   kill: { kind: 'kill', target: 'kube-proxy-1' },
   restart: { kind: 'restart', target: 'controller-manager-0' },
   stop: { kind: 'stop', target: 'scheduler-1' },
@@ -27,13 +27,13 @@ const specs: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   },
 };
 
-export const faultNames: readonly string[] = Object.keys(specs);
+export const faultNames: readonly string[] = Object.keys(faultSpecs);
 
 /** Input for `kubectl apply -f -`. */
 export const faultObjects: string = JSON.stringify({
   apiVersion: 'v1',
   kind: 'List',
-  items: Object.entries(specs).map(([name, spec]) => ({
+  items: Object.entries(faultSpecs).map(([name, spec]) => ({
     apiVersion: 'chaos.kubelab.dev/v1',
     kind: 'Fault',
     metadata: { name },

@@ -14,7 +14,7 @@ export interface CommandOutput {
  */
 export interface GuideShell {
   /** Runs a command line, as if a user had typed it. */
-  type(command: string): Promise<CommandOutput>;
+  runLine(command: string): Promise<CommandOutput>;
   /** Closes the shell's input, and waits until the shell exits. */
   close(): Promise<void>;
 }
@@ -26,7 +26,7 @@ export function startGuideShell(program: string, args: readonly string[], option
   const exited = once(shell, 'exit');
   const lines = createInterface({ input: shell.stdout })[Symbol.asyncIterator]();
   return {
-    type: async (command) => {
+    runLine: async (command) => {
       shell.stdin.write(`{ ${command}\n} </dev/null 2>&1\necho "\n${exitCodeMarker}$?"\n`);
       const outputLines: string[] = [];
       for (let line = await lines.next(); line.done !== true; line = await lines.next()) {

@@ -26,7 +26,7 @@ export async function listen(server: Server): Promise<number> {
 }
 
 /** Serves the webhooks and aggregated APIs for compare/ and conformance/. */
-export async function serve(
+export async function serveHttps(
   { certPem: cert, keyPem: key }: CertificateKeyPair,
   handle: Handler,
 ): Promise<HttpsServer> {
@@ -44,7 +44,7 @@ export async function serve(
 }
 
 /** Sends a string body unchanged, and any other body as JSON. */
-export function send(response: ServerResponse, body: unknown, code = 200, type = 'application/json'): void {
-  response.writeHead(code, type === '' ? {} : { 'content-type': type });
+export function sendResponse(response: ServerResponse, body: unknown, code = 200, contentType = 'application/json'): void {
+  response.writeHead(code, contentType === '' ? {} : { 'content-type': contentType });
   response.end(typeof body === 'string' ? body : JSON.stringify(body));
 }

@@ -9,7 +9,7 @@ import { mustRun, type Result, run, runInBackground } from './run.js';
 const oldestMinor = 27;
 /** A wrapper for dist/kubelab.mjs that behaves like a kubectl program. */
 const builtInPath = fileURLToPath(new URL('../../bin/kubectl', import.meta.url));
-const versionedName = /^kubectl\.1\.(\d+)$/;
+const versionedNamePattern = /^kubectl\.1\.(\d+)$/;
 const minorByPath = new Map<string, number>();
 
 /**
@@ -21,7 +21,7 @@ export function kubectlMinor(path: string): number {
     const { stdout } = spawnSync(path, ['version', '--client', '-o', 'json'], { timeout: 30_000 });
     return /"gitVersion": "v1\.(\d+)/.exec(String(stdout));
   };
-  const minor = minorByPath.get(path) ?? Number((versionedName.exec(basename(path)) ?? queryVersion())?.[1]);
+  const minor = minorByPath.get(path) ?? Number((versionedNamePattern.exec(basename(path)) ?? queryVersion())?.[1]);
   minorByPath.set(path, minor);
   return minor;
 }
@@ -44,8 +44,8 @@ function findKubectlsIn(folder: string): string[] {
   if (!isAbsolute(folder) || !isExecutable(folder)) return [];
   const plainPath = join(folder, 'kubectl');
   const installFolder = isExecutable(plainPath) ? dirname(realpathSync(plainPath)) : folder;
-  const versioned = readdirSync(installFolder).filter((name) => versionedName.test(name));
-  return (versioned.length > 0 ? versioned.map((name) => join(installFolder, name)) : [plainPath]).filter(isExecutable);
+  const versionedNames = readdirSync(installFolder).filter((name) => versionedNamePattern.test(name));
+  return (versionedNames.length > 0 ? versionedNames.map((name) => join(installFolder, name)) : [plainPath]).filter(isExecutable);
 }
 
 /** Returns the path of the newest stock kubectl, or of kubelab's built-in kubectl if none is installed. */

@@ -17,13 +17,13 @@ import { until } from './run.js';
 export const kubernetesVersion = '1.34.3';
 const users = ['admin', 'system:kube-scheduler', 'system:kube-controller-manager'] as const;
 type User = (typeof users)[number];
-type Server = 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler';
+type ServerName = 'kube-apiserver' | 'kube-controller-manager' | 'kube-scheduler';
 
 /**
  * Returns the path of an upstream Kubernetes binary, from the folder KUBERNETES_SERVERS or otherwise from
  * conda-forge.
  */
-export async function findKubernetesBinary(name: Server): Promise<string> {
+export async function findKubernetesBinary(name: ServerName): Promise<string> {
   const folder = process.env.KUBERNETES_SERVERS;
   return join(
     folder ?? join(await fetchFromCondaForge(`kubernetes-server=${kubernetesVersion}`), 'bin'),
@@ -105,7 +105,7 @@ export async function startRealControlPlane(
     await stop();
     throw new Error(`${error.message}\n${logTail}`);
   });
-  const startServer = async (name: Exclude<Server, 'kube-apiserver'>, extraFlags: readonly string[]) => {
+  const startServer = async (name: Exclude<ServerName, 'kube-apiserver'>, extraFlags: readonly string[]) => {
     const commonFlags = [`--kubeconfig=${kubeconfigOf(`system:${name}`)}`, '--secure-port=0'];
     run(name, await findKubernetesBinary(name), [...commonFlags, ...extraFlags]);
   };

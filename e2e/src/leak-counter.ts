@@ -2,7 +2,7 @@ import { containerRanges } from '@kubelab/supervisor/cluster';
 import { mustRun } from './run.js';
 
 const tableName = 'ip kubelab-e2e-leaks';
-const sink = 'kubelab-leaks';
+const sinkDevice = 'kubelab-leaks';
 const clusterRanges = [containerRanges.clusterCidr, containerRanges.serviceCidr, containerRanges.loadBalancerCidr];
 const flowsMax = 100;
 
@@ -29,8 +29,8 @@ export async function installLeakCounter(hook: 'forward' | 'prerouting', filter:
   // forward hook, and would not be counted.
   const needsRoutes = hook === 'forward' && (await mustRun('ip', ['route', 'show', 'default'])) === '';
   if (needsRoutes) {
-    await mustRun('sh', ['-c', `ip link show ${sink} || ip link add ${sink} up type bridge`]);
-    for (const range of clusterRanges) await mustRun('ip', ['route', 'replace', range, 'dev', sink]);
+    await mustRun('sh', ['-c', `ip link show ${sinkDevice} || ip link add ${sinkDevice} up type bridge`]);
+    for (const range of clusterRanges) await mustRun('ip', ['route', 'replace', range, 'dev', sinkDevice]);
   }
   const dumpTable = () => mustRun('nft', [`list table ${tableName}`]);
   return {
@@ -42,7 +42,7 @@ export async function installLeakCounter(hook: 'forward' | 'prerouting', filter:
       ),
     remove: async () => {
       await mustRun('nft', [`delete table ${tableName}`]);
-      if (needsRoutes) await mustRun('ip', ['link', 'delete', sink]);
+      if (needsRoutes) await mustRun('ip', ['link', 'delete', sinkDevice]);
     },
   };
 }

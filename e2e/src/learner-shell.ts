@@ -15,7 +15,7 @@ export async function startLearnerShell(t: Test, port: number): Promise<RunLine>
   const shell = await openShell(cluster);
   t.teardown(() => Promise.all([shell.close(), cluster.remove()]));
   await cluster.up();
-  return shell.type;
+  return shell.runLine;
 }
 
 export async function openShell(cluster: TestCluster): Promise<GuideShell> {
@@ -29,7 +29,7 @@ export async function openShell(cluster: TestCluster): Promise<GuideShell> {
     cwd: dataDirectory,
     env: { ...process.env, ...programPaths, KUBECONFIG: kubeconfig },
   });
-  await shell.type('kubelab() { "$node" "$cli" --data "$PWD" "$@"; }');
-  await shell.type('kubectl() { "$kubectl" --cache-dir "$PWD/kubectl-cache" "$@"; }');
+  await shell.runLine('kubelab() { "$node" "$cli" --data "$PWD" "$@"; }');
+  await shell.runLine('kubectl() { "$kubectl" --cache-dir "$PWD/kubectl-cache" "$@"; }');
   return shell;
 }

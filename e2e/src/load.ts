@@ -19,14 +19,14 @@ export interface Load {
   stop(): Promise<void>;
 }
 
-export function startLoadLoop(work: (round: number) => Promise<string>, pauseMs: number): Load {
+export function startLoadLoop(operation: (round: number) => Promise<string>, pauseMs: number): Load {
   const attempts: Attempt[] = [];
-  let stopped = false;
+  let isStopped = false;
   const loop = async () => {
-    for (let round = 0; !stopped; round += 1) {
+    for (let round = 0; !isStopped; round += 1) {
       const startedMs = performance.now();
       try {
-        const what = await work(round);
+        const what = await operation(round);
         attempts.push({ startedMs, endedMs: performance.now(), ok: true, what });
       } catch (error) {
         const what = messageOf(error);
@@ -39,7 +39,7 @@ export function startLoadLoop(work: (round: number) => Promise<string>, pauseMs:
   return {
     attempts,
     stop: () => {
-      stopped = true;
+      isStopped = true;
       return loopFinished;
     },
   };
@@ -58,7 +58,7 @@ export function startHttpLoad(url: string, pauseMs = 20): Load {
  * Creates objects named `PREFIX-0`, `PREFIX-1` and so on. Tests check afterwards that no acknowledged write
  * is lost.
  */
-export function writeLoad(create: (name: string) => Promise<void>, prefix: string, pauseMs = 10): Load {
+export function startWriteLoad(create: (name: string) => Promise<void>, prefix: string, pauseMs = 10): Load {
   return startLoadLoop(async (round) => {
     const name = `${prefix}-${round}`;
     await create(name);

@@ -9,9 +9,9 @@ export async function checkSecretIsRedacted(
   kubectl: Kubectl,
 ): Promise<void> {
   const requestKind = 'POST /api/v1/namespaces/default/secrets';
-  const tracing = kubelab('trace', '--bodies', '--from=client', '--kind', requestKind, '--limit=1', '-o', 'json');
+  const pendingTrace = kubelab('trace', '--bodies', '--from=client', '--kind', requestKind, '--limit=1', '-o', 'json');
   let hasTraceExited = false;
-  void Promise.allSettled([tracing]).then(() => {
+  void Promise.allSettled([pendingTrace]).then(() => {
     hasTraceExited = true;
   });
   // `kubelab trace` needs a moment to start capturing, so the Secret is created repeatedly until the command
@@ -22,7 +22,7 @@ export async function checkSecretIsRedacted(
     return hasTraceExited;
   };
   await until('the request is traced', createSecretAndCheckTrace, { timeoutMs: 60_000, everyMs: 1_000 });
-  const output = await tracing;
+  const output = await pendingTrace;
   const body = { data: { pin: '(hidden)' } };
   t.has(JSON.parse(output), {
     body: { body },

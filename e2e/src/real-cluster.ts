@@ -51,7 +51,7 @@ export async function startRealCluster(
   programFolder: string,
   { nodeCount = 2, tuning = 'fast' }: { nodeCount?: number; tuning?: keyof typeof tunings } = {},
 ): Promise<RealCluster> {
-  await shell(
+  await runShell(
     'ip link set lo up',
     'sysctl -w net.ipv4.ip_forward=1',
     // The MAC address is fixed. Otherwise the bridge would use a port's address, which changes when that port
@@ -90,7 +90,7 @@ export async function startRealCluster(
   }
 }
 
-function shell(...lines: readonly string[]): Promise<string> {
+function runShell(...lines: readonly string[]): Promise<string> {
   return mustRun('sh', ['-ec', lines.join('\n')]);
 }
 
@@ -122,7 +122,7 @@ async function joinNode(
   extraKubeletFlags: string,
 ): Promise<ClusterNode> {
   const [name, ip, podCIDR] = [`real-${index}`, `192.168.78.${index}`, `10.244.${index}.0/24`];
-  await shell(
+  await runShell(
     `ip link add ${name} type veth peer name eth0 netns ${node.pid}`,
     `ip link set ${name} master lan up`,
     `ip route add ${podCIDR} via ${ip}`,
@@ -158,6 +158,6 @@ async function joinNode(
   };
   await until(`${name} is ready`, isSchedulable, { timeoutMs: 180_000, everyMs: 1_000 });
   const setConnected = (isConnected: boolean) =>
-    shell(`ip link set ${name} ${isConnected ? 'master lan arp on' : 'nomaster arp off'}`);
+    runShell(`ip link set ${name} ${isConnected ? 'master lan arp on' : 'nomaster arp off'}`);
   return { ...node, name, boot, setConnected };
 }

@@ -127,13 +127,13 @@ async function startContainerd(node: RealNode, folder: string): Promise<void> {
   ];
   writeFileSync(join(folder, 'containerd.toml'), `${configSections.join('\n')}\n`);
   node.startDaemon('containerd', `rm -rf /etc/cni; exec containerd --config ${folder}/containerd.toml`);
-  await writeBusybox(join(folder, 'image'));
+  await writeBusyboxImage(join(folder, 'image'));
   await until('containerd answers', () => node.shell('ctr version'), { timeoutMs });
   await node.shell(`tar -cC ${folder}/image . | ctr -n k8s.io images import -`);
 }
 
 /** Writes `nodeImage` as an OCI layout. */
-export async function writeBusybox(folder: string): Promise<void> {
+export async function writeBusyboxImage(folder: string): Promise<void> {
   const applets = (await mustRun(busyboxPath, ['--list'])).trim().split('\n');
   const links = Object.fromEntries(applets.map((applet) => [`sbin/${applet}`, busyboxPath]));
   const config = { Env: ['PATH=/sbin'], Cmd: ['sleep', '1000000'] };

@@ -13,7 +13,7 @@ if (checkoutArgument === undefined || release === undefined) {
 }
 const checkout = resolve(checkoutArgument);
 const releaseFolder = join(fixturesFolder, 'releases', release);
-const save = (file: string, facts: Facts) =>
+const saveFacts = (file: string, facts: Facts) =>
   writeFileSync(join(releaseFolder, file), `${JSON.stringify(facts, null, 1)}\n`);
 
 mkdirSync(join(releaseFolder, 'types'), { recursive: true });
@@ -23,7 +23,7 @@ for (const file of readdirSync(join(checkout, 'dist/types'))) {
 }
 const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
 writeFileSync(join(releaseFolder, 'version'), `${version}\n`);
-save('declared.json', await collectDeclaredFacts(checkout));
+saveFacts('declared.json', await collectDeclaredFacts(checkout));
 
 const earlierPath = join(releaseFolder, 'observed.json');
 const earlierFacts: Facts = existsSync(earlierPath) ? JSON.parse(readFileSync(earlierPath, 'utf8')) : {};
@@ -34,8 +34,8 @@ await withSession(checkout, async ({ observe }) => {
     // Facts that differ from an earlier recording of the same release depend on timing, so they are dropped.
     const isStable = (fact: string) => facts.includes(fact) && (earlierFacts[call.line]?.includes(fact) ?? true);
     observedFacts[call.line] = facts.filter(isStable);
-    const unstable = [...facts, ...(earlierFacts[call.line] ?? [])].filter((fact) => !isStable(fact));
-    if (unstable.length > 0) process.stdout.write(`${call.line}: dropped ${unstable.join(', ')}\n`);
+    const unstableFacts = [...facts, ...(earlierFacts[call.line] ?? [])].filter((fact) => !isStable(fact));
+    if (unstableFacts.length > 0) process.stdout.write(`${call.line}: dropped ${unstableFacts.join(', ')}\n`);
   }
 });
-save('observed.json', observedFacts);
+saveFacts('observed.json', observedFacts);

@@ -104,7 +104,7 @@ export async function until<T>(
   probe: () => Promise<T | undefined | false>,
   options: { timeoutMs: number; everyMs?: number },
 ): Promise<T> {
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   let lastError: unknown = 'nothing';
   for (;;) {
     const probeStartedAtMs = performance.now();
@@ -114,7 +114,7 @@ export async function until<T>(
     } catch (error) {
       lastError = error instanceof Error ? error.message : error;
     }
-    if (performance.now() - startedMs > options.timeoutMs) {
+    if (performance.now() - startedAtMs > options.timeoutMs) {
       throw new Error(
         `timed out after ${options.timeoutMs} ms waiting until ${description}; last error: ${String(lastError)}`,
       );

@@ -22,7 +22,7 @@ async function runClients({ urls, clients, pauseMs }: LoadConfig): Promise<void>
   process.on('message', () => {
     isStopping = true;
   });
-  const timer = setInterval(() => sendToParent({ answered: responseCount }), reportEveryMs);
+  const reportTimer = setInterval(() => sendToParent({ answered: responseCount }), reportEveryMs);
   const clientCount = urls.length * clients;
   await Promise.all(
     Array.from({ length: clientCount }, async (_, index) => {
@@ -34,7 +34,7 @@ async function runClients({ urls, clients, pauseMs }: LoadConfig): Promise<void>
       agent.destroy();
     }),
   );
-  clearInterval(timer);
+  clearInterval(reportTimer);
   process.send?.({ answered: responseCount }, () => process.disconnect());
 }
 

@@ -29,7 +29,7 @@ export interface ServiceLoad {
 
 const generatorPath = fileURLToPath(new URL('service-load-main.js', import.meta.url));
 
-export function serviceLoad(urls: readonly string[], options: Omit<LoadConfig, 'urls'>): ServiceLoad {
+export function startServiceLoad(urls: readonly string[], options: Omit<LoadConfig, 'urls'>): ServiceLoad {
   const child = fork(generatorPath);
   const exited = once(child, 'exit');
   const failures: Attempt[] = [];

@@ -33,7 +33,7 @@ export interface SiteServer {
  * server would.
  */
 export async function serveSite(extraFiles: Readonly<Record<string, string>> = {}): Promise<SiteServer> {
-  const files = await siteFiles();
+  const files = await generateSiteFiles();
   for (const [name, text] of Object.entries(extraFiles)) files.set(name, Buffer.from(text));
   const compressedFiles = new Map([...files].map(([name, bytes]) => [pathPrefix + name, gzipSync(bytes)]));
   const requests: SiteServer['requests'] = [];
@@ -53,7 +53,7 @@ export async function serveSite(extraFiles: Readonly<Record<string, string>> = {
   return { url, files, requests, close: () => server.close().closeAllConnections() };
 }
 
-async function siteFiles(): Promise<Map<string, Buffer>> {
+async function generateSiteFiles(): Promise<Map<string, Buffer>> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-site-'));
   try {
     await promisify(execFile)(process.execPath, [cliPath, 'site', folder]);

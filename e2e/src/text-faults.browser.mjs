@@ -6,19 +6,19 @@ const fontPixelsMin = 8;
 /** These cover other content on purpose. */
 const overlaySelector = 'dialog, .topology-side, [role=listbox]';
 /** These have text for screen readers only. */
-const unseen = '.visually-hidden, .skip, .o-cell, option, textarea, style, script';
+const ignoredSelector = '.visually-hidden, .skip, .o-cell, option, textarea, style, script';
 /** Text must stay inside of these. */
 const containerSelector = 'button, .badge, .pod, .card, td';
 
-const sides = { x: ['left', 'right'], y: ['top', 'bottom'] };
+const sidesByAxis = { x: ['left', 'right'], y: ['top', 'bottom'] };
 
 function intersect(box, bounds, axis) {
-  const [start, end] = sides[axis];
+  const [start, end] = sidesByAxis[axis];
   return { ...box, [start]: Math.max(box[start], bounds[start]), [end]: Math.min(box[end], bounds[end]) };
 }
 
 function extent(box, axis) {
-  const [start, end] = sides[axis];
+  const [start, end] = sidesByAxis[axis];
   return box[end] - box[start];
 }
 
@@ -56,7 +56,7 @@ function lineBoxesOf(node) {
  */
 function clip(line, element) {
   const result = { whole: line, seen: line, isClipped: false };
-  const scrolls = { x: false, y: false };
+  const isScrollable = { x: false, y: false };
   for (let parent = element; parent !== null; parent = parent.parentElement) {
     const style = getComputedStyle(parent);
     if (style.position === 'sticky') result.scroller ??= parent;
@@ -68,9 +68,9 @@ function clip(line, element) {
     ]) {
       result.seen = intersect(result.seen, bounds, axis);
       if (overflow === 'auto' || overflow === 'scroll') {
-        scrolls[axis] = true;
+        isScrollable[axis] = true;
         result.scroller ??= parent;
-      } else if (!scrolls[axis]) {
+      } else if (!isScrollable[axis]) {
         const hasEllipsis =
           axis === 'x'
             ? style.textOverflow === 'ellipsis' && !/flex|grid/.test(style.display)
@@ -81,24 +81,24 @@ function clip(line, element) {
       }
     }
   }
-  result.isClipped ||= !scrolls.x && exceeds(result.whole, { left: 0, right: innerWidth }, 'x');
+  result.isClipped ||= !isScrollable.x && exceeds(result.whole, { left: 0, right: innerWidth }, 'x');
   return result;
 }
 
-function spills({ whole, scroller, node }) {
+function overflowsContainer({ whole, scroller, node }) {
   const container = node.parentElement.closest(containerSelector);
   if (container === null || container.contains(scroller) || extent(whole, 'x') <= 0) return false;
   const isBadge = getComputedStyle(node.parentElement).position === 'absolute';
   return !isBadge && exceeds(whole, container.getBoundingClientRect(), 'x');
 }
 
-function visibleTexts() {
+function findVisibleTextNodes() {
   const nodes = [];
   const walker = document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT);
   const options = { opacityProperty: true, visibilityProperty: true, contentVisibilityAuto: true };
   for (let node = walker.nextNode(); node !== null; node = walker.nextNode()) {
     const element = node.parentElement;
-    if (/\S/.test(node.data) && element.closest(unseen) === null && element.checkVisibility(options))
+    if (/\S/.test(node.data) && element.closest(ignoredSelector) === null && element.checkVisibility(options))
       nodes.push(node);
   }
   return nodes;
@@ -128,7 +128,7 @@ function findOverlaps(lines) {
 globalThis.findTextFaults = () => {
   const faults = [];
   const lines = [];
-  for (const node of visibleTexts()) {
+  for (const node of findVisibleTextNodes()) {
     const element = node.parentElement;
     const pixels = fontPixels(element);
     if (pixels > 0 && pixels < fontPixelsMin) faults.push(`too small: ${describeTextNode(node)}`);
@@ -136,7 +136,7 @@ globalThis.findTextFaults = () => {
       const line = { ...clip(box, element), node, overlay: element.closest(overlaySelector) };
       line.isSticky = line.scroller !== undefined && getComputedStyle(line.scroller).position === 'sticky';
       if (line.isClipped) faults.push(`clipped: ${describeTextNode(node)}`);
-      if (spills(line)) faults.push(`outside of its box: ${describeTextNode(node)}`);
+      if (overflowsContainer(line)) faults.push(`outside of its box: ${describeTextNode(node)}`);
       // The bounding boxes of slanted labels overlap even if their letters do not.
       if (element.closest('.story-lanes') === null) lines.push(line);
     }

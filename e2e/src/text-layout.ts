@@ -12,7 +12,7 @@ const waitForLayoutScript = `(async () => {
 })()`;
 
 /** Describes each text on the page that overlaps another, is cut off, leaves its box or is too small. */
-export async function textLayoutProblems(page: Page): Promise<string[]> {
+export async function findTextLayoutProblems(page: Page): Promise<string[]> {
   await page.evaluate(waitForLayoutScript);
   return page.evaluate(`(() => { ${textFaultsScript}; return findTextFaults(); })()`);
 }

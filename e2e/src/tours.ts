@@ -13,12 +13,12 @@ export interface Step {
 }
 
 const noOutput = /^$/;
-const twoNodes = /node-1 +Ready .*\nnode-2 +Ready /;
+const twoReadyNodes = /node-1 +Ready .*\nnode-2 +Ready /;
 
 export const npmStartSteps: readonly Step[] = [
   { command: 'npm start -- --detach', outputPattern: /login\?token=/ },
   { command: 'export KUBECONFIG=$PWD/.kubelab/kubeconfig', outputPattern: noOutput },
-  { command: 'kubectl get nodes', outputPattern: twoNodes },
+  { command: 'kubectl get nodes', outputPattern: twoReadyNodes },
 ];
 
 /** This command stays in the foreground. Its output ends with the login link and the next commands. */
@@ -27,7 +27,7 @@ export const composeUp: Step = {
   outputPattern: /http:\/\/127\.0\.0\.1:6499\/login\?token=[\s\S]*\.\/kubelab /,
 };
 
-export const afterComposeUp: readonly Step[] = [{ command: './kubelab kubectl get nodes', outputPattern: twoNodes }];
+export const afterComposeUp: readonly Step[] = [{ command: './kubelab kubectl get nodes', outputPattern: twoReadyNodes }];
 
 const leaderKillSteps: readonly Step[] = [
   { command: 'docker compose kill "$(./kubelab which leader)"', outputPattern: /etcd-raft-\d/ },
@@ -73,8 +73,8 @@ const nodeFailureSteps: readonly Step[] = [
 
 export const dockerTour: readonly Step[] = [...leaderKillSteps, ...nodeFailureSteps];
 
-/** docs/start/tour.md, in its form for Node.js. withDocker() derives the form for Docker. */
-export const tour: readonly Step[] = [
+/** docs/start/tour.md, in its form for Node.js. toDockerStep() derives the form for Docker. */
+export const tourSteps: readonly Step[] = [
   { command: 'kubectl apply -f examples/echo.yaml', outputPattern: /deployment.apps\/echo created/ },
   { command: 'kubectl rollout status deployment/echo', outputPattern: /successfully rolled out/ },
   { command: 'kubectl get pods -o wide', outputPattern: /(echo-\S+ +1\/1 +Running .* node-\d [\s\S]*){3}/ },
@@ -116,7 +116,7 @@ export const tour: readonly Step[] = [
 ];
 
 /** Rewrites a step's command for Docker, as docs/start/tour.md instructs. */
-export function withDocker(step: Step): Step {
+export function toDockerStep(step: Step): Step {
   const command = step.command
     .replace('npx --no kubelab', './kubelab')
     .replace(/^kubectl /, './kubelab kubectl ');
@@ -130,5 +130,5 @@ export const readmeSteps: readonly Step[] = [
   ...leaderKillSteps,
   ...npmStartSteps,
   ...nodeFailureSteps,
-  ...tour,
+  ...tourSteps,
 ];

@@ -8,13 +8,13 @@ import { describeMismatch, parseTranscript, toTranscriptLines, type Step } from 
 
 const retryTimeoutMs = 40_000;
 /** A step's timeout. It is generous, because on a busy machine, one step may start kubectl sixty times. */
-const stepMs = 180_000;
+const stepTimeoutMs = 180_000;
 
 export interface StepOutcome {
   readonly step: Step;
   readonly actualLines: readonly string[];
   /** The first difference from the expected output, or undefined. */
-  readonly wrong: string | undefined;
+  readonly difference: string | undefined;
 }
 
 /**
@@ -30,15 +30,15 @@ export interface TranscriptShell {
   close(): void;
 }
 
-export function transcriptShell(options: {
+export function createTranscriptShell(options: {
   readonly path: string;
   readonly kubeconfig: string;
   readonly namespace: string;
 }): TranscriptShell {
   const { namespace } = options;
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-transcript-'));
-  const [binFolder, work] = [join(folder, 'bin'), join(folder, 'work')];
-  for (const directory of [binFolder, work]) mkdirSync(directory);
+  const [binFolder, workFolder] = [join(folder, 'bin'), join(folder, 'work')];
+  for (const directory of [binFolder, workFolder]) mkdirSync(directory);
   symlinkSync(options.path, join(binFolder, 'kubectl'));
   const kubeconfig = join(folder, 'kubeconfig');
   writeFileSync(kubeconfig, readFileSync(options.kubeconfig), { mode: 0o600 });
@@ -50,18 +50,18 @@ export function transcriptShell(options: {
     KUBE_EDITOR: 'false',
   };
   const runBash = (script: string) =>
-    run('bash', ['-c', `exec 2>&1\n${script}`], { env, cwd: work, timeoutMs: stepMs });
+    run('bash', ['-c', `exec 2>&1\n${script}`], { env, cwd: workFolder, timeoutMs: stepTimeoutMs });
   const runOnce = async (step: Step): Promise<StepOutcome> => {
     const { stdout, code } = await runBash(step.command);
     const actualLines = toTranscriptLines(stdout, code);
-    return { step, actualLines, wrong: describeMismatch(step.expectedLines, actualLines, namespace) };
+    return { step, actualLines, difference: describeMismatch(step.expectedLines, actualLines, namespace) };
   };
   const runStep = async (step: Step): Promise<StepOutcome> => {
     if (!step.shouldRetry) return runOnce(step);
     let lastOutcome = await runOnce(step);
     const probe = async () => {
-      if (lastOutcome.wrong !== undefined) lastOutcome = await runOnce(step);
-      return lastOutcome.wrong === undefined;
+      if (lastOutcome.difference !== undefined) lastOutcome = await runOnce(step);
+      return lastOutcome.difference === undefined;
     };
     await until(step.command, probe, { timeoutMs: retryTimeoutMs, everyMs: 200 }).catch(() => undefined);
     return lastOutcome;

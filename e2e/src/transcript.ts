@@ -51,7 +51,7 @@ export function parseTranscript(text: string): Step[] {
         command,
         expectedLines,
         shouldRetry: retryMark === '~',
-        versions: versionRange({ first, sign, second }),
+        versions: parseVersionRange({ first, sign, second }),
       });
     } else if (lastStep !== undefined && expectedLines.length === 0 && /^>( |$)/.test(line)) {
       lastStep.command += `\n${line.slice(2)}`;
@@ -61,7 +61,7 @@ export function parseTranscript(text: string): Step[] {
 }
 
 /** Parses a range of versions such as `1.30+`, `-1.29`, `1.28-1.30` or `1.31`. */
-function versionRange({ first, sign, second }: Record<'first' | 'sign' | 'second', string>) {
+function parseVersionRange({ first, sign, second }: Record<'first' | 'sign' | 'second', string>) {
   const minorOf = (version: string) => Number(version.split('.')[1]);
   const from = first === '' ? 0 : minorOf(first);
   if (sign === '') return { from, to: first === '' ? Number.POSITIVE_INFINITY : from };

@@ -1,6 +1,6 @@
 import type { TestCluster } from './cluster.js';
 import { echoUrl, waitTimeoutMs } from './echo.js';
-import { startHttpLoad, listNames, measureOutageMs, writeLoad } from './load.js';
+import { startHttpLoad, listNames, measureOutageMs, startWriteLoad } from './load.js';
 import { sleep, until } from './run.js';
 
 /**
@@ -8,7 +8,7 @@ import { sleep, until } from './run.js';
  * succeed again, and lists acknowledged writes that were lost. `injectFault` returns the time from which the
  * outage is measured.
  */
-export async function underLoad(cluster: TestCluster, namePrefix: string, injectFault: () => Promise<number>) {
+export async function measureFaultUnderLoad(cluster: TestCluster, namePrefix: string, injectFault: () => Promise<number>) {
   const kubectl = cluster.kubectl();
   const createConfigMap = async (name: string) => {
     const manifest = JSON.stringify({
@@ -21,7 +21,7 @@ export async function underLoad(cluster: TestCluster, namePrefix: string, inject
     // If the response to a write was lost, the object may exist already when kubectl tries again.
     if (code !== 0 && !stderr.includes('AlreadyExists')) throw new Error(stderr);
   };
-  const writes = writeLoad(createConfigMap, namePrefix);
+  const writes = startWriteLoad(createConfigMap, namePrefix);
   const requests = startHttpLoad(echoUrl);
   await sleep(500);
   const faultAtMs = await injectFault();
@@ -33,11 +33,11 @@ export async function underLoad(cluster: TestCluster, namePrefix: string, inject
   });
   await sleep(500);
   await Promise.all([writes.stop(), requests.stop()]);
-  const stored = await until('the list is answered', () => listNames(kubectl, 'configmaps'), {
+  const storedNames = await until('the list is answered', () => listNames(kubectl, 'configmaps'), {
     timeoutMs: waitTimeoutMs,
   });
   const lostWrites = writes.attempts
-    .filter((attempt) => attempt.ok && !stored.has(attempt.what))
+    .filter((attempt) => attempt.ok && !storedNames.has(attempt.what))
     .map((attempt) => attempt.what);
   return { writeOutageMs: measureOutageMs(writes, faultAtMs), requestOutageMs: measureOutageMs(requests, faultAtMs), lostWrites };
 }

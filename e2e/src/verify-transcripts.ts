@@ -2,7 +2,7 @@ import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
 import { embeddedCluster } from './embedded-cluster.js';
 import { findKubectls, kubectlMinor, missingKubectl } from './kubectl.js';
-import { transcriptShell } from './transcript-shell.js';
+import { createTranscriptShell } from './transcript-shell.js';
 
 /**
  * The newest kubectl whose output the transcripts record. Newer versions are skipped, because each release
@@ -37,12 +37,12 @@ export async function verifyTranscripts(options: {
     for (const path of selectedKubectls)
       t.test(`${name}, by kubectl 1.${kubectlMinor(path)}`, { buffered: kubectls === 'older' }, async (t) => {
         const namespace = `${name}-${kubectlMinor(path)}`;
-        const shell = transcriptShell({ path, kubeconfig: cluster.kubeconfig, namespace });
+        const shell = createTranscriptShell({ path, kubeconfig: cluster.kubeconfig, namespace });
         t.teardown(() => shell.close());
-        for await (const { step, actualLines, wrong } of shell.runTranscript(name)) {
+        for await (const { step, actualLines, difference } of shell.runTranscript(name)) {
           const title = `${name}.txt:${step.lineNumber} ${step.command.split('\n')[0]}`;
-          if (wrong === undefined) t.pass(title);
-          else t.equal(actualLines.join('\n'), step.expectedLines.join('\n'), `${title} (${wrong})`);
+          if (difference === undefined) t.pass(title);
+          else t.equal(actualLines.join('\n'), step.expectedLines.join('\n'), `${title} (${difference})`);
         }
       });
 }

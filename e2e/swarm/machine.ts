@@ -83,13 +83,13 @@ export class Machine {
       `--uts=${namespaceFolder}/uts`,
       `--pid=${namespaceFolder}/pid_for_children`,
     ];
-    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`);
-    const cleanEnvCommand = ['env', '--ignore-environment', `--chdir=${this.#workDirectory}`, ...variables];
+    const envAssignments = Object.entries(env).map(([name, value]) => `${name}=${value}`);
+    const cleanEnvCommand = ['env', '--ignore-environment', `--chdir=${this.#workDirectory}`, ...envAssignments];
     return mustRun('nsenter', [...nsenterFlags, ...cleanEnvCommand, ...command], { timeoutMs: commandTimeoutMs });
   }
 
   /** Runs shell commands on the machine, and stops at the first failure. */
-  type(commands: string): Promise<string> {
+  runScript(commands: string): Promise<string> {
     return this.run('bash', '-e', '-o', 'pipefail', '-c', commands);
   }
 

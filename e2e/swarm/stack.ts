@@ -46,10 +46,10 @@ export async function prepareMachines(): Promise<void> {
 }
 
 export async function formSwarm(): Promise<void> {
-  const output = await firstMachine.type(findGuideCommands('docker swarm init'));
+  const output = await firstMachine.runScript(findGuideCommands('docker swarm init'));
   const joinCommand = output.match(/docker swarm join --token .*/g)?.at(-1);
   if (joinCommand === undefined) throw new Error(`Docker printed no command to join:\n${output}`);
-  for (const machine of machines.slice(1)) await machine.type(joinCommand);
+  for (const machine of machines.slice(1)) await machine.runScript(joinCommand);
 }
 
 export function kubectl(machine: Machine, ...args: readonly string[]): Promise<string> {

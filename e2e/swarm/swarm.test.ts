@@ -7,7 +7,7 @@ import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { readCredentials, sendRequest } from '../src/direct.js';
 import { installLeakCounter } from '../src/leak-counter.js';
-import { type Load, measureOutageMs, writeLoad } from '../src/load.js';
+import { type Load, measureOutageMs, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { findGuideCommands } from './guide.js';
 import type { Machine } from './machine.js';
@@ -74,7 +74,7 @@ function untilPodsOn(runningMachines: readonly Machine[]): Promise<string[]> {
 }
 
 /** Waits until each of the machines reaches each pod by the Service's name, without a failure. */
-async function untilServed(runningMachines: readonly Machine[]): Promise<void> {
+async function untilServiceReachesAllPods(runningMachines: readonly Machine[]): Promise<void> {
   const untilServedOn = (machine: Machine) => {
     const isServed = async () => {
       const pods = await untilPodsOn(runningMachines);
@@ -122,14 +122,14 @@ async function untilClusterReady(): Promise<void> {
 
 /** One writer for each machine, which uses only that machine's port. */
 function startWriters(prefix: string): Map<Machine, Load> {
-  const writer = (machine: Machine) => {
+  const startWriter = (machine: Machine) => {
     const createConfigMap = async (name: string) => void (await callApi(machine, configMapsPath, { metadata: { name } }));
-    return writeLoad(createConfigMap, `${prefix}-through-${machine.number}`, loadPauseMs);
+    return startWriteLoad(createConfigMap, `${prefix}-through-${machine.number}`, loadPauseMs);
   };
-  return new Map(machines.map((machine) => [machine, writer(machine)]));
+  return new Map(machines.map((machine) => [machine, startWriter(machine)]));
 }
 
-async function untilWriting(writers: ReadonlyMap<Machine, Load>, runningMachines: readonly Machine[]): Promise<void> {
+async function untilWritesSucceed(writers: ReadonlyMap<Machine, Load>, runningMachines: readonly Machine[]): Promise<void> {
   const sinceMs = performance.now();
   for (const [machine, load] of writers) {
     if (!runningMachines.includes(machine)) continue;
@@ -144,8 +144,8 @@ async function untilWriting(writers: ReadonlyMap<Machine, Load>, runningMachines
 async function findLostWrites(writers: ReadonlyMap<Machine, Load>, machine: Machine): Promise<string[]> {
   const acknowledgedWrites = [...writers.values()].flatMap(({ attempts }) => attempts.filter(({ ok }) => ok));
   const list = await until('the list is answered', () => callApi(machine, configMapsPath), waitOptions);
-  const stored = new Set(list.items().map((item) => item.at('metadata.name')));
-  return acknowledgedWrites.map(({ what }) => what).filter((name) => !stored.has(name));
+  const storedNames = new Set(list.items().map((item) => item.at('metadata.name')));
+  return acknowledgedWrites.map(({ what }) => what).filter((name) => !storedNames.has(name));
 }
 
 function longestPauseMs({ attempts }: Load): number {
@@ -166,24 +166,24 @@ testStep('the commands of docs/tasks/swarm.md start a cluster on three machines'
   await prepareMachines();
   await formSwarm();
   const startMs = performance.now();
-  await firstMachine.type(findGuideCommands('kubelab=1 HOST-1'));
+  await firstMachine.runScript(findGuideCommands('kubelab=1 HOST-1'));
   await untilClusterReady();
   t.comment(`the cluster is ready after ${secondsSince(startMs)}`);
   await kubectl(firstMachine, 'apply', '--filename', 'examples/echo.yaml');
   await kubectl(firstMachine, 'create', 'ingress', 'echo', '--default-backend=echo:80');
-  await untilServed(machines);
+  await untilServiceReachesAllPods(machines);
   t.strictSame([...(await listReadyPods(firstMachine)).values()].sort(), machines.map(nodeNameOf), 'each node has a pod');
 });
 
 testStep('the web page has a link, and the rules of "Access" close the ports to other machines', async (t) => {
-  const loginLink = (await firstMachine.type(findGuideCommands('kubelab.mjs dashboard'))).trim();
+  const loginLink = (await firstMachine.runScript(findGuideCommands('kubelab.mjs dashboard'))).trim();
   t.match(loginLink, /^https:\/\/127.0.0.1:6498\/login\?token=/);
   const dashboardUrl = `https://${firstMachine.address}:6498/`;
   const requestDashboard = () => sendRequest(readCredentials(kubeconfig), dashboardUrl, { servername: 'localhost' });
   await t.resolves(requestDashboard(), 'the dashboard responds');
-  await firstMachine.type(findGuideCommands('DOCKER-USER'));
+  await firstMachine.runScript(findGuideCommands('DOCKER-USER'));
   await Promise.all([t.rejects(requestDashboard(), /no answer/), t.rejects(callApi(firstMachine, '/version'), /no answer/)]);
-  t.match(await firstMachine.type(findGuideCommands('kubectl get nodes')), /node-3 +Ready/, 'local access still works');
+  t.match(await firstMachine.runScript(findGuideCommands('kubectl get nodes')), /node-3 +Ready/, 'local access still works');
   await firstMachine.run('iptables', '--flush', 'DOCKER-USER');
 });
 
@@ -193,16 +193,16 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     const [survivor = firstMachine] = survivors;
     const writers = startWriters(`without-${victim.number}`);
     t.teardown(() => Promise.all([...writers.values()].map((load) => load.stop())));
-    await untilWriting(writers, machines);
+    await untilWritesSucceed(writers, machines);
     t.ok([...(await listReadyPods(survivor)).values()].includes(nodeNameOf(victim)), 'the victim runs a pod');
 
     await victim.kill();
     const killedAtMs = performance.now();
-    await untilWriting(writers, survivors);
+    await untilWritesSucceed(writers, survivors);
     t.comment(`both other machines accept writes after ${secondsSince(killedAtMs)}`);
     await untilPodsOn(survivors);
     t.comment(`the pods have moved after ${secondsSince(killedAtMs)}`);
-    await untilServed(survivors);
+    await untilServiceReachesAllPods(survivors);
     t.comment(`the pods answer after ${secondsSince(killedAtMs)}`);
     t.strictSame(await findLostWrites(writers, survivor), [], 'the other machines have every acknowledged write');
     // Swarm's own election can outlast kubelab's whole recovery: each round takes 10 to 20 s.
@@ -211,10 +211,10 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
 
     const bootedAtMs = performance.now();
     await victim.boot();
-    await untilWriting(writers, machines);
+    await untilWritesSucceed(writers, machines);
     t.comment(`the victim's port accepts writes ${secondsSince(bootedAtMs)} after the boot`);
     await untilClusterReady();
-    await untilServed(machines);
+    await untilServiceReachesAllPods(machines);
     t.comment(`the cluster is ready ${secondsSince(bootedAtMs)} after the boot`);
     t.strictSame(await findLostWrites(writers, victim), [], 'no acknowledged write is lost');
     const pausesMs = [...writers].filter(([machine]) => machine !== victim).map(([, load]) => longestPauseMs(load));
@@ -223,7 +223,7 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
 }
 
 testStep('with namespace.yml, pods are containers', async (t) => {
-  await firstMachine.type(findGuideCommands('namespace.yml'));
+  await firstMachine.runScript(findGuideCommands('namespace.yml'));
   const useNamespaceRuntime = async () => {
     const nodes = (await callApi(firstMachine, '/api/v1/nodes')).items();
     return nodes.every((node) =>
@@ -231,7 +231,7 @@ testStep('with namespace.yml, pods are containers', async (t) => {
     );
   };
   await until('all nodes have the namespace runtime', useNamespaceRuntime, waitOptions);
-  await untilServed(machines);
+  await untilServiceReachesAllPods(machines);
   for (const pod of await untilPodsOn(machines)) {
     const hostname = await kubectl(firstMachine, 'exec', pod, '--', 'node', '--print', 'os.hostname()');
     t.equal(hostname.trim(), pod, 'a pod has its own host name');

@@ -102,7 +102,7 @@ spec:
             https://kubernetes.default.svc/api/v1/namespaces/restricted/pods
 `;
 
-async function tlsSecret(): Promise<string> {
+async function buildTlsSecret(): Promise<string> {
   const certificateOptions = (serial: number) => ({ nowMs: Date.now(), days: 1, serialNumber: Uint8Array.of(serial) });
   const authority = await createAuthority('databases', certificateOptions(1));
   const subject = { commonName: 'postgres', organizations: [], hosts: databases.map(({ name }) => name) };
@@ -118,15 +118,15 @@ async function tlsSecret(): Promise<string> {
 
 /** Runs a statement through the database's Service, with TLS and a check of the certificate. */
 async function query(session: Session, name: string, statement: string): Promise<string> {
-  const server = `host=${name} user=postgres sslmode=verify-full sslrootcert=/tls/ca.crt`;
-  const psql = (text: string) => session.exec(`${name}-0`, 'psql', server, '-At', '-c', text);
-  await session.wait('rollout', 'status', `statefulset/${name}`);
+  const connectionString = `host=${name} user=postgres sslmode=verify-full sslrootcert=/tls/ca.crt`;
+  const psql = (text: string) => session.exec(`${name}-0`, 'psql', connectionString, '-At', '-c', text);
+  await session.kubectlWait('rollout', 'status', `statefulset/${name}`);
   await until(`${name} answers behind its Service`, () => psql('select 1'), { timeoutMs });
   return psql(statement);
 }
 
 async function assertNginx(t: Test, session: Session): Promise<void> {
-  await session.wait('rollout', 'status', 'deployment/nginx');
+  await session.kubectlWait('rollout', 'status', 'deployment/nginx');
   const response = await until('nginx answers', () => curl('http://127.0.0.1:30081/'), { timeoutMs });
   t.strictSame(response, { code: 200, body: 'Welcome to nginx!\n' }, 'nginx behind its Service');
 }
@@ -146,7 +146,7 @@ export async function runApplications(t: Test, session: Session): Promise<void> 
   const { registry } = session;
   const statefulSets = databases.map((database) => postgresManifest(registry, database));
   await session.apply(
-    [nginxManifest(registry), await tlsSecret(), ...statefulSets, podListerManifest(registry)].join('\n---\n'),
+    [nginxManifest(registry), await buildTlsSecret(), ...statefulSets, podListerManifest(registry)].join('\n---\n'),
   );
   await assertNginx(t, session);
   for (const { name } of databases) {

@@ -43,11 +43,11 @@ mkdirSync(cacheFolder, { recursive: true });
 const directory = mkdtempSync(join(cacheFolder, 'bare-'));
 try {
   const root = join(directory, 'root');
-  const supplies = join(directory, 'supplies');
-  mkdirSync(supplies);
+  const suppliesFolder = join(directory, 'supplies');
+  mkdirSync(suppliesFolder);
   await installDebian(bareSystem, root);
   await installNodeAndCheckout(root);
-  const enterCommand = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, supplies, String(id), home, ''];
+  const enterCommand = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, suppliesFolder, String(id), home, ''];
   const envCommand = [
     'env',
     '-i',

@@ -11,6 +11,6 @@ if (selection !== undefined) {
   await fetchFromCondaForge('kubernetes-client=1.34.3');
   if (selection === 'test') await fetchDebian(bareSystem.debian);
 } else {
-  const tested = systems.filter(({ name }) => !isBrief || briefSystemNames.includes(name));
-  for (const { debian, node } of tested) await Promise.all([fetchDebian(debian), fetchNode(node)]);
+  const testedSystems = systems.filter(({ name }) => !isBrief || briefSystemNames.includes(name));
+  for (const { debian, node } of testedSystems) await Promise.all([fetchDebian(debian), fetchNode(node)]);
 }

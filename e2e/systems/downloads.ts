@@ -16,10 +16,10 @@ export async function fetchDebian(version: System['debian']): Promise<string> {
   const { suite, packages } = releases[version];
   const cachePath = await ensureCached([suite, ...packages].join('-'), async (directory) => {
     const root = join(directory, 'root');
-    const settings = join(root, 'etc/dpkg/dpkg.cfg.d');
-    mkdirSync(settings, { recursive: true });
+    const dpkgConfigFolder = join(root, 'etc/dpkg/dpkg.cfg.d');
+    mkdirSync(dpkgConfigFolder, { recursive: true });
     // Turns off dpkg's fsync, which would take longer than the rest of the installation.
-    writeFileSync(join(settings, 'kubelab'), 'force-unsafe-io\n');
+    writeFileSync(join(dpkgConfigFolder, 'kubelab'), 'force-unsafe-io\n');
     const debootstrapCommand = ['debootstrap', '--variant=minbase', `--include=${packages.join(',')}`, suite, root];
     // debootstrap runs in a new mount namespace, so that it leaves no mounts behind if it is killed.
     await mustRun('unshare', ['--mount', ...debootstrapCommand], { timeoutMs: debootstrapTimeoutMs });

@@ -7,7 +7,7 @@ import type { MachineImage } from '../src/machine-images.js';
  */
 const busybox = '/bin/busybox';
 const applets = ['sh', 'cat', 'chown', 'id', 'mkdir', 'readlink', 'sleep', 'stat', 'tty'];
-const shell = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
+const busyboxLinks = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
 const pathVariable = 'PATH=/usr/sbin:/usr/bin:/bin';
 
 const accountFiles = (name: string, id: number) => ({
@@ -18,7 +18,7 @@ const accountFiles = (name: string, id: number) => ({
 export const greeterImage: MachineImage = {
   programs: [busybox],
   files: { ...accountFiles('app', 1_000), 'etc/greeting': 'hello from the image\n' },
-  links: shell,
+  links: busyboxLinks,
   config: {
     User: 'app',
     Env: [pathVariable],
@@ -48,7 +48,7 @@ export const nginxImage: MachineImage = {
 const curlImage: MachineImage = {
   programs: [busybox, '/usr/bin/curl'],
   files: accountFiles('curl', 100),
-  links: shell,
+  links: busyboxLinks,
   config: { User: '100:100', Env: [pathVariable], Entrypoint: ['curl'] },
 };
 
@@ -66,20 +66,20 @@ exec postgres -h 0.0.0.0 -k '' "$@"
 `;
 
 function buildPostgresImage(): MachineImage {
-  const versions = '/usr/lib/postgresql';
-  const version = (existsSync(versions) ? readdirSync(versions) : []).find((name) =>
-    existsSync(`${versions}/${name}/bin/postgres`),
+  const versionsFolder = '/usr/lib/postgresql';
+  const version = (existsSync(versionsFolder) ? readdirSync(versionsFolder) : []).find((name) =>
+    existsSync(`${versionsFolder}/${name}/bin/postgres`),
   );
   if (version === undefined) throw new Error('PostgreSQL is missing: apt-get install postgresql');
   const binaries = ['bin/postgres', 'bin/initdb', 'bin/psql', 'lib/plpgsql.so', 'lib/dict_snowball.so'];
   const dataFolder = '/var/lib/postgresql/data';
   return {
-    programs: [busybox, '/usr/bin/setpriv', ...binaries.map((file) => `${versions}/${version}/${file}`)],
+    programs: [busybox, '/usr/bin/setpriv', ...binaries.map((file) => `${versionsFolder}/${version}/${file}`)],
     folders: [`/usr/share/postgresql/${version}`, '/usr/share/zoneinfo/Etc'],
     files: { ...accountFiles('postgres', 999), 'entrypoint.sh': postgresEntrypoint },
-    links: shell,
+    links: busyboxLinks,
     config: {
-      Env: [`${pathVariable}:${versions}/${version}/bin`, `PGDATA=${dataFolder}/pgdata`],
+      Env: [`${pathVariable}:${versionsFolder}/${version}/bin`, `PGDATA=${dataFolder}/pgdata`],
       Entrypoint: ['sh', '/entrypoint.sh'],
       Volumes: { [dataFolder]: {} },
       StopSignal: 'SIGINT',

@@ -34,7 +34,7 @@ export async function installDebian(system: RootFileSystem, root: string): Promi
   // below.
   mkdirSync(join(root, programsFolder), { recursive: true });
   copyFileSync(join(root, 'usr/bin/script'), join(root, programsFolder, 'script'));
-  const removedPrograms = [...system.without, ...(system.user === 'without ids' ? ['newuidmap', 'newgidmap'] : [])];
+  const removedPrograms = [...system.missingPrograms, ...(system.user === 'without ids' ? ['newuidmap', 'newgidmap'] : [])];
   for (const name of removedPrograms)
     for (const folder of ['usr/bin', 'usr/sbin']) rmSync(join(root, folder, name), { force: true });
 

@@ -8,7 +8,7 @@ import { runApplications } from './applications.js';
 import { suppliesFolder } from './paths.js';
 import { Session } from './session.js';
 import { systems } from './table.js';
-import { assertNothingIsLeft, assertSystem, takeTour } from './tour.js';
+import { assertNothingIsLeft, assertSystem, assertBasicWorkflow } from './tour.js';
 
 const system = systems.find(({ name }) => name === process.argv[2]);
 assert.ok(system, `no system is called ${process.argv[2]}`);
@@ -23,7 +23,7 @@ t.test('a cluster starts, runs workloads, and leaves nothing behind after `down`
     const notes = await session.up();
     t.comment(notes);
     assert.doesNotMatch(notes, /pods run as host processes/);
-    await takeTour(t, session);
+    await assertBasicWorkflow(t, session);
     if (system.runsApplications) await runApplications(t, session);
   } catch (error) {
     // Prints the error as a comment too, because tap would join its lines into one.

@@ -1,7 +1,7 @@
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { writeConfigFlags, unreplicated } from '../src/cluster.js';
+import { writeConfigFlags, unreplicatedConfig } from '../src/cluster.js';
 import { createKubectl } from '../src/kubectl.js';
 import { mustRun, run } from '../src/run.js';
 import { checkoutFolder, suppliesFolder } from './paths.js';
@@ -47,7 +47,7 @@ export class Session {
   /** Returns the notes that `up` prints about this system. */
   async up(): Promise<string> {
     // Replication works the same on every system, so only one system starts a replicated control plane.
-    const configArgs = this.system.runsApplications ? [] : writeConfigFlags(homedir(), unreplicated);
+    const configArgs = this.system.runsApplications ? [] : writeConfigFlags(homedir(), unreplicatedConfig);
     const output = await this.kubelab('up', '--detach', ...configArgs, ...this.system.upFlags);
     return (output.match(/^(note|warning):.*$/gm) ?? []).join('\n');
   }
@@ -59,7 +59,7 @@ export class Session {
   /**
    * Runs a kubectl command that waits. If it fails, the error lists the pods, their logs and warning events.
    */
-  async wait(...args: readonly string[]): Promise<void> {
+  async kubectlWait(...args: readonly string[]): Promise<void> {
     const { code, stderr } = await this.kubectl.result([...args, '--timeout=55s']);
     if (code === 0) return;
     const pods = await this.kubectl('get', 'pods', '--all-namespaces');

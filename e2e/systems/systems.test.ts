@@ -15,39 +15,39 @@ import { accountOf, installSystem } from './install.js';
 import { checkoutFolder } from './paths.js';
 import { briefSystemNames, describeSystem, type System, systems } from './table.js';
 
-const sessionSeconds = 600;
+const sessionTimeoutSeconds = 600;
 const requestedNames = process.env.KUBELAB_SYSTEMS?.split(' ').filter(Boolean) ?? [];
 const selectedNames = requestedNames.length === 0 && isBrief ? briefSystemNames : requestedNames;
 const selectedSystems = systems.filter(({ name }) => selectedNames.length === 0 || selectedNames.includes(name));
-const unknown = selectedNames.filter((name) => !systems.some((system) => system.name === name));
-if (unknown.length > 0) throw new Error(`e2e/systems/table.ts has no system ${unknown.join(', ')}`);
+const unknownNames = selectedNames.filter((name) => !systems.some((system) => system.name === name));
+if (unknownNames.length > 0) throw new Error(`e2e/systems/table.ts has no system ${unknownNames.join(', ')}`);
 
 // Root file systems are built inside the cache folder, because they hard-link cached files, and hard links
 // cannot cross file systems.
 mkdirSync(cacheFolder, { recursive: true });
 const directory = mkdtempSync(join(cacheFolder, 'systems-'));
 /** Holds kubectl, the kubelab package and the test images. It is mounted into each system. */
-const supplies = join(directory, 'supplies');
+const suppliesFolder = join(directory, 'supplies');
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
 t.before(async () => {
   const kubectlPath = findKubectls().at(-1);
   if (kubectlPath === undefined) throw new Error('kubectl is missing: apt-get install kubernetes-client');
-  mkdirSync(supplies);
-  copyFileSync(kubectlPath, join(supplies, 'kubectl'));
-  await packKubelab(join(supplies, 'kubelab.tgz'));
+  mkdirSync(suppliesFolder);
+  copyFileSync(kubectlPath, join(suppliesFolder, 'kubectl'));
+  await packKubelab(join(suppliesFolder, 'kubelab.tgz'));
   const extraImages = selectedSystems.some(({ runsApplications }) => runsApplications) ? applicationImages() : {};
-  writeLayout(join(supplies, 'images'), { greeter: greeterImage, ...extraImages });
+  writeLayout(join(suppliesFolder, 'images'), { greeter: greeterImage, ...extraImages });
 });
 
 /** Returns the arguments of bash that run session-main.ts in the system. */
 function sessionArguments(system: System, root: string): string[] {
   const { name, id, home } = accountOf(system);
-  const enterCommand = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, supplies, String(id), home];
+  const enterCommand = [join(checkout, 'e2e/systems/enter.sh'), root, checkout, suppliesFolder, String(id), home];
   const path = `${system.nodePrefix}/bin:/usr/bin${system.user === 'root' ? ':/usr/sbin' : ''}`;
-  const env = [`HOME=${home}`, `USER=${name}`, `PATH=${path}`, `TAP_TIMEOUT=${sessionSeconds}`];
-  const session = ['node', `${checkoutFolder}/e2e/dist/systems/session-main.js`, system.name];
-  return [...enterCommand, system.traits.join(' '), 'env', '-i', ...env, ...session];
+  const env = [`HOME=${home}`, `USER=${name}`, `PATH=${path}`, `TAP_TIMEOUT=${sessionTimeoutSeconds}`];
+  const sessionCommand = ['node', `${checkoutFolder}/e2e/dist/systems/session-main.js`, system.name];
+  return [...enterCommand, system.traits.join(' '), 'env', '-i', ...env, ...sessionCommand];
 }
 
 for (const system of selectedSystems)
@@ -55,5 +55,5 @@ for (const system of selectedSystems)
     const root = join(directory, system.name);
     t.teardown(() => rmSync(root, { recursive: true, force: true }));
     await installSystem(system, root);
-    await t.spawn('bash', sessionArguments(system, root), { timeout: sessionSeconds * 1_000 }, 'session');
+    await t.spawn('bash', sessionArguments(system, root), { timeout: sessionTimeoutSeconds * 1_000 }, 'session');
   });

@@ -15,7 +15,7 @@ export interface System {
   readonly user: 'root' | 'with ids' | 'without ids';
   readonly traits: readonly Trait[];
   /** Programs that are not installed. Otherwise a system has both crun and runc. */
-  readonly without: readonly string[];
+  readonly missingPrograms: readonly string[];
   /** The flags of `kubelab up`. */
   readonly upFlags: readonly string[];
   /** The OCI runtime that must run the containers. */
@@ -24,7 +24,7 @@ export interface System {
   readonly runsApplications?: true;
 }
 
-export type RootFileSystem = Pick<System, 'debian' | 'user' | 'traits' | 'without'>;
+export type RootFileSystem = Pick<System, 'debian' | 'user' | 'traits' | 'missingPrograms'>;
 
 /** A way in which a system differs from stock Debian. */
 export type Trait =
@@ -35,7 +35,7 @@ export type Trait =
   | 'no-cgroups'
   | 'no-forwarding';
 
-const defaults = { nodePrefix: '/usr', traits: [], without: [], upFlags: [] } as const;
+const defaults = { nodePrefix: '/usr', traits: [], missingPrograms: [], upFlags: [] } as const;
 
 /**
  * Not all combinations are tested. Each runtime runs with each kind of user. The built-in launcher also runs
@@ -68,7 +68,7 @@ export const systems: readonly System[] = [
     nodePrefix: '/opt/node',
     user: 'without ids',
     traits: ['bash-as-sh'],
-    without: ['script'],
+    missingPrograms: ['script'],
     runtime: 'crun',
   },
   {
@@ -79,7 +79,7 @@ export const systems: readonly System[] = [
     nodePrefix: '/opt/node',
     user: 'with ids',
     traits: ['mounts-below-usr', 'umask-077'],
-    without: ['crun'],
+    missingPrograms: ['crun'],
     runtime: 'runc',
   },
   {
@@ -99,7 +99,7 @@ export const systems: readonly System[] = [
     debian: 13,
     node: 20,
     user: 'without ids',
-    without: ['crun'],
+    missingPrograms: ['crun'],
     runtime: 'runc',
   },
   {
@@ -110,7 +110,7 @@ export const systems: readonly System[] = [
     nodePrefix: '/opt/node',
     user: 'with ids',
     traits: ['rust-coreutils', 'mounts-below-usr', 'umask-077'],
-    without: ['crun', 'runc'],
+    missingPrograms: ['crun', 'runc'],
     runtime: 'built-in',
   },
   {
@@ -120,7 +120,7 @@ export const systems: readonly System[] = [
     node: 20,
     user: 'without ids',
     traits: ['no-cgroups'],
-    without: ['script', 'nft'],
+    missingPrograms: ['script', 'nft'],
     // crun and runc fail here, so `up` must skip them.
     runtime: 'built-in',
   },
@@ -141,7 +141,7 @@ export const bareSystem: RootFileSystem = {
   debian: 13,
   user: 'without ids',
   traits: [],
-  without: ['crun', 'runc', 'nft', 'ip', 'ss', 'tc', 'bridge'],
+  missingPrograms: ['crun', 'runc', 'nft', 'ip', 'ss', 'tc', 'bridge'],
 };
 
 /**
@@ -150,7 +150,7 @@ export const bareSystem: RootFileSystem = {
  */
 export const briefSystemNames: readonly string[] = ['applications', 'like-wsl', 'without-cgroups'];
 
-export function describeSystem({ name, debian, node, user, traits, without, runtime }: System): string {
+export function describeSystem({ name, debian, node, user, traits, missingPrograms, runtime }: System): string {
   const facts = [`Debian ${debian}`, `Node.js ${node}`, user === 'root' ? user : `a user ${user}`, runtime];
-  return `${name}: ${[...facts, ...traits, ...without.map((program) => `no ${program}`)].join(', ')}`;
+  return `${name}: ${[...facts, ...traits, ...missingPrograms.map((program) => `no ${program}`)].join(', ')}`;
 }

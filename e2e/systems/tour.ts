@@ -34,21 +34,21 @@ export async function assertSystem(t: Test, system: System): Promise<void> {
  * Runs the first steps of the README. Also checks logs and exec for a pod whose image comes from a registry
  * and sets USER.
  */
-export async function takeTour(t: Test, session: Session): Promise<void> {
+export async function assertBasicWorkflow(t: Test, session: Session): Promise<void> {
   const { kubectl } = session;
   await kubectl('apply', '-f', join(session.examplesFolder, 'echo.yaml'));
   await kubectl('run', 'greeter', `--image=${session.registry}/greeter`, '--labels=app=greeter');
-  await session.wait('rollout', 'status', 'deployment/echo');
+  await session.kubectlWait('rollout', 'status', 'deployment/echo');
   const allRespond = async () => (await findRespondingPods('http://127.0.0.1:30080/', 6)).size === 3;
   t.ok(await until('three pods answer', allRespond, { timeoutMs }), 'each pod responds through the Service');
 
-  await session.wait('wait', '--for=condition=Ready', 'pod/greeter');
+  await session.kubectlWait('wait', '--for=condition=Ready', 'pod/greeter');
   const logs = await until('the pod logs', async () => (await kubectl('logs', 'greeter')) || undefined, {
     timeoutMs,
   });
   t.equal(logs, 'hello from the image\n', 'logs');
-  const token = '/var/run/secrets/kubernetes.io/serviceaccount/token';
-  const script = `id -u; stat -c %a /; cat; cat ${token} >/dev/null && echo token; echo error >&2; exit 7`;
+  const tokenPath = '/var/run/secrets/kubernetes.io/serviceaccount/token';
+  const script = `id -u; stat -c %a /; cat; cat ${tokenPath} >/dev/null && echo token; echo error >&2; exit 7`;
   t.match(
     await kubectl.result(['exec', '-i', 'greeter', '--', 'sh', '-c', script], 'input\n'),
     { code: 7, stdout: /^1000\n755\ninput\ntoken\n$/, stderr: /^error\n/ },
@@ -88,8 +88,8 @@ async function assertContainerIsolation(t: Test, session: Session, pod: string):
   const script = `for link; do readlink "$link"; done; [ -e ${programsFolder} ] || echo own files`;
   const lines = (await session.exec(pod, 'sh', '-c', script, 'sh', ...namespaceLinks)).trim().split('\n');
   t.match(lines, [/^mnt:/, /^pid:/, /^net:/, /^uts:/, /^ipc:/, 'own files'], `${pod} has its own files`);
-  const shared = namespaceLinks.filter((link) => lines.includes(readlinkSync(link)));
-  t.strictSame(shared, [], `${pod} has its own namespaces`);
+  const sharedNamespaces = namespaceLinks.filter((link) => lines.includes(readlinkSync(link)));
+  t.strictSame(sharedNamespaces, [], `${pod} has its own namespaces`);
 }
 
 export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Promise<void> {

@@ -2,7 +2,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { buildAddonImages } from '../src/addon-images.js';
-import { root, testCluster, unreplicated } from '../src/cluster.js';
+import { root, testCluster, unreplicatedConfig } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { until } from '../src/run.js';
 
@@ -12,7 +12,7 @@ import { until } from '../src/run.js';
  */
 // The cluster has a single apiserver, because Prometheus scrapes only one (docs/tasks/addons.md), and that
 // apiserver must have watchers to report.
-const cluster = testCluster({ port: 27_843, nodes: 1, config: unreplicated });
+const cluster = testCluster({ port: 27_843, nodes: 1, config: unreplicatedConfig });
 const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 60_000, everyMs: 500 };
 const group = 'gateway.networking.k8s.io';
@@ -130,6 +130,6 @@ t.test("`addons disable` removes the add-ons, and a user's routes only on reques
   t.match(traefikOutput, 'CRDs were kept for HTTPRoute default/shop');
   t.equal(await objectNames('httproutes,gateways,gatewayclasses', '-A'), `httproute.${group}/shop`);
   await cluster.kubelab('addons', 'disable', 'traefik', '--delete-routes');
-  const types = 'all,configmaps,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,crds';
-  t.equal(await objectNames(types, '-A', '-l', 'kubelab.dev/addon'), '');
+  const resourceTypes = 'all,configmaps,serviceaccounts,roles,rolebindings,clusterroles,clusterrolebindings,crds';
+  t.equal(await objectNames(resourceTypes, '-A', '-l', 'kubelab.dev/addon'), '');
 });

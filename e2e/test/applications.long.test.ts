@@ -94,7 +94,7 @@ require('http').createServer((request, answer) => {
     (text) => answer.end(text), (error) => answer.writeHead(500).end(String(error)));
 }).listen(80);`;
 
-const tier = (name: string, port: number, replicas: number, container: object, serviceOverrides: object = {}) => [
+const serviceAndDeployment = (name: string, port: number, replicas: number, container: object, serviceOverrides: object = {}) => [
   {
     apiVersion: 'v1',
     kind: 'Service',
@@ -123,9 +123,9 @@ t.test('the guestbook finds the Redis leader and followers by Service name', asy
   const nodePort = 31_643;
   const followerArgs = ['--replicaof', 'redis-leader', '6379'];
   const items = [
-    ...tier('redis-leader', 6_379, 1, { image: 'redis' }),
-    ...tier('redis-follower', 6_379, 2, { image: 'redis', args: followerArgs }),
-    ...tier(...(['frontend', 80, 3, { image: 'node', args: ['-e', frontEndScript] }] as const), {
+    ...serviceAndDeployment('redis-leader', 6_379, 1, { image: 'redis' }),
+    ...serviceAndDeployment('redis-follower', 6_379, 2, { image: 'redis', args: followerArgs }),
+    ...serviceAndDeployment(...(['frontend', 80, 3, { image: 'node', args: ['-e', frontEndScript] }] as const), {
       type: 'NodePort',
       ports: [{ port: 80, nodePort }],
     }),

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { get } from 'node:https';
 import { join } from 'node:path';
 import t from 'tap';
-import { testCluster, unreplicated } from '../src/cluster.js';
+import { testCluster, unreplicatedConfig } from '../src/cluster.js';
 import { type HttpResponse, readResponse } from '../src/http.js';
 import { until } from '../src/run.js';
 
@@ -10,7 +10,7 @@ import { until } from '../src/run.js';
  * Authentication and authorization in a cluster of processes, for users and pods:
  * certificates, tokens and roles. kubectls.test.ts has the commands that need a stock kubectl.
  */
-const cluster = testCluster({ port: 17_640, nodes: 1, config: unreplicated });
+const cluster = testCluster({ port: 17_640, nodes: 1, config: unreplicatedConfig });
 const waitTimeoutMs = 60_000;
 const kubectl = cluster.kubectl();
 
@@ -85,13 +85,13 @@ t.test('the cluster starts', async (t) => {
   });
 
   t.test('token Secrets get a token, or are removed if their service account does not exist', async (t) => {
-    const secret = (name: string, account: string) => `
+    const tokenSecretManifest = (name: string, account: string) => `
 apiVersion: v1
 kind: Secret
 metadata: { name: ${name}, annotations: { kubernetes.io/service-account.name: ${account} } }
 type: kubernetes.io/service-account-token
 ---`;
-    await apply(`${secret('kept', 'robot')}${secret('orphan', 'ghost')}`);
+    await apply(`${tokenSecretManifest('kept', 'robot')}${tokenSecretManifest('orphan', 'ghost')}`);
     const readToken = async () => (await kubectl.json('get', 'secret', 'kept')).at('data.token');
     const encodedToken = await until('the Secret has a token', readToken, { timeoutMs: waitTimeoutMs });
     const token = Buffer.from(String(encodedToken), 'base64').toString();
@@ -106,7 +106,7 @@ type: kubernetes.io/service-account-token
   });
 
   t.test('expired bootstrap tokens are deleted automatically', async (t) => {
-    const token = (id: string, expiration: string) => `
+    const bootstrapTokenManifest = (id: string, expiration: string) => `
 apiVersion: v1
 kind: Secret
 metadata: { name: bootstrap-token-${id}, namespace: kube-system }
@@ -117,7 +117,7 @@ stringData:
   usage-bootstrap-authentication: "true"
   expiration: "${expiration}"
 ---`;
-    await apply(`${token('aaaaaa', '2020-01-01T00:00:00Z')}${token('bbbbbb', '2099-01-01T00:00:00Z')}`);
+    await apply(`${bootstrapTokenManifest('aaaaaa', '2020-01-01T00:00:00Z')}${bootstrapTokenManifest('bbbbbb', '2099-01-01T00:00:00Z')}`);
     const listSecretNames = () => kubectl('get', 'secrets', '-n', 'kube-system', '-o', 'name');
     const isExpiredTokenGone = async () => !(await listSecretNames()).includes('aaaaaa');
     await until('the expired token is deleted', isExpiredTokenGone, { timeoutMs: waitTimeoutMs });

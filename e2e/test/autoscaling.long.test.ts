@@ -1,7 +1,7 @@
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { until } from '../src/run.js';
-import { type ServiceLoad, serviceLoad } from '../src/service-load.js';
+import { type ServiceLoad, startServiceLoad } from '../src/service-load.js';
 
 /** The HorizontalPodAutoscaler with the CPU usage of real processes. */
 const cluster = testCluster({ port: 17_243, nodes: 2 });
@@ -12,7 +12,7 @@ const replicasMax = 4;
 const waitOptions = { timeoutMs: 120_000, everyMs: 500 };
 
 /** A server that needs 20 ms of CPU time per response, so that a few clients keep a pod busy. */
-const server = `
+const serverScript = `
 const busy = () => { const until = Date.now() + 20; while (Date.now() < until); };
 const answer = (request, response) => { if (request.url !== '/healthz') busy(); response.end('ok'); };
 const server = require('node:http').createServer(answer).listen(8080);
@@ -34,7 +34,7 @@ const manifest = [
             {
               name: 'web',
               image: 'node',
-              args: ['-e', server],
+              args: ['-e', serverScript],
               resources: { requests: { cpu: '50m' } },
               readinessProbe: { httpGet: { path: '/healthz', port: 8080 }, periodSeconds: 1 },
             },
@@ -87,7 +87,7 @@ t.test('pods scale up under load and down after it, and no request fails', async
     Number(await kubectl('get', 'deployment', 'web', '-o=jsonpath={.status.readyReplicas}'));
   t.equal(await getReadyReplicas(), 1);
 
-  load = serviceLoad([`http://127.0.0.1:${nodePort}/`], { clients: 4, pauseMs: 1 });
+  load = startServiceLoad([`http://127.0.0.1:${nodePort}/`], { clients: 4, pauseMs: 1 });
   await until(
     'the Deployment has the maximum number of replicas',
     async () => (await getReadyReplicas()) === replicasMax,

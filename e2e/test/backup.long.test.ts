@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { root, type TestCluster, testCluster } from '../src/cluster.js';
-import { writeClusterIpEcho, untilPods, waitTimeoutMs } from '../src/echo.js';
+import { writeClusterIpEcho, untilPodsReady, waitTimeoutMs } from '../src/echo.js';
 import { requireEtcd } from '../src/etcd.js';
 import { mustRun, run, until } from '../src/run.js';
 
@@ -20,7 +20,7 @@ const timeout = 300_000;
 const minimalFlags = ['--without', 'dashboard,chaos,dns'];
 const dataPathOf = (name: string) => join(cluster.dataDirectory, name);
 const backupPath = dataPathOf('lab.tar');
-const snapshot = dataPathOf('snapshot.db');
+const snapshotPath = dataPathOf('snapshot.db');
 
 t.teardown(() => Promise.all([cluster.remove(), newCluster.remove()]));
 
@@ -46,11 +46,11 @@ spec:
   volumes: [{name: a, persistentVolumeClaim: {claimName: notes}}, {name: b, persistentVolumeClaim: {claimName: disk}}]`;
 
 function testFilePath({ dataDirectory }: TestCluster, folder = 'volumes'): string {
-  const volumes = join(dataDirectory, folder);
-  return join(volumes, readdirSync(volumes).find((name) => name.startsWith('pvc-')) ?? 'none', 'note');
+  const volumesFolder = join(dataDirectory, folder);
+  return join(volumesFolder, readdirSync(volumesFolder).find((name) => name.startsWith('pvc-')) ?? 'none', 'note');
 }
 
-const untilReady = (target: TestCluster, pod: string) =>
+const untilPodReady = (target: TestCluster, pod: string) =>
   target.kubectl()('wait', '--for=condition=Ready', `pod/${pod}`, `--timeout=${waitTimeoutMs}ms`);
 
 /**
@@ -58,7 +58,7 @@ const untilReady = (target: TestCluster, pod: string) =>
  */
 const isSleepRunning = async (sleepSeconds: string) => (await run('pgrep', ['-f', `^sleep ${sleepSeconds}$`])).code === 0;
 
-async function versionOf(configMap: string): Promise<number> {
+async function getResourceVersion(configMap: string): Promise<number> {
   return Number((await kubectl.json('get', 'configmap', configMap)).at('metadata.resourceVersion'));
 }
 
@@ -89,7 +89,7 @@ t.test(
     t.equal((await kubectl.result(['apply', '-f', '-'], podWithPvcs)).code, 0);
     await kubectl('run', 'early', '--image=busybox', '--', 'sleep', '36001');
     await kubectl('create', 'configmap', 'kept');
-    await Promise.all([untilPods(kubectl, 3), untilReady(cluster, 'notes'), untilReady(cluster, 'early')]);
+    await Promise.all([untilPodsReady(kubectl, 3), untilPodReady(cluster, 'notes'), untilPodReady(cluster, 'early')]);
     writeFileSync(testFilePath(cluster), 'saved', { mode: 0o640 });
     writeFileSync(testFilePath(cluster, 'volumes/disks'), 'on a disk');
     t.match(await cluster.kubelab('backup', '--volumes', backupPath), /^saved revision \d+ and 2 volumes/);
@@ -98,7 +98,7 @@ t.test(
     writeFileSync(testFilePath(cluster), 'changed');
     await kubectl('create', 'configmap', 'lost');
 
-    for (const file of [backupPath, snapshot]) {
+    for (const file of [backupPath, snapshotPath]) {
       writeFileSync(dataPathOf('cut'), readFileSync(file).subarray(0, -4_096));
       t.match(await cluster.kubelabResult('restore', dataPathOf('cut'), '--yes'), {
         code: 1,
@@ -118,14 +118,14 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
   await kubectl('run', 'late', '--image=busybox', '--', 'sleep', '36002');
   const watch = kubectl.background('get', 'configmaps', '--watch', '-o', 'json');
   t.teardown(() => watch.stop());
-  await untilReady(cluster, 'late');
+  await untilPodReady(cluster, 'late');
   await until('the watch has begun', async () => watch.output().stdout.includes('"lost"'), waitOptions);
-  const versionBeforeRestore = await versionOf('lost');
-  const podsBeforeRestore = await untilPods(kubectl, 3);
+  const versionBeforeRestore = await getResourceVersion('lost');
+  const podsBeforeRestore = await untilPodsReady(kubectl, 3);
 
   await cluster.kubelab('restore', backupPath, '--no-volumes', '--yes');
   t.notOk(await hasConfigMap('lost'));
-  t.ok((await versionOf('kept')) > versionBeforeRestore, 'resourceVersions grow, even for restored objects');
+  t.ok((await getResourceVersion('kept')) > versionBeforeRestore, 'resourceVersions grow, even for restored objects');
   await until(
     'the watch is told to list again',
     async () => /Expired|too old/.test(JSON.stringify(watch.output())),
@@ -136,16 +136,16 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
     async () => (await isSleepRunning('36001')) && !(await isSleepRunning('36002')),
     waitOptions,
   );
-  t.strictSame(await untilPods(kubectl, 3), podsBeforeRestore, 'other pods keep running');
+  t.strictSame(await untilPodsReady(kubectl, 3), podsBeforeRestore, 'other pods keep running');
   t.equal(readFileSync(testFilePath(cluster), 'utf8'), 'changed');
   await kubectl('scale', 'deployment', 'echo', '--replicas=1');
-  await untilPods(kubectl, 1);
+  await untilPodsReady(kubectl, 1);
   const incidents = (await cluster.kubelab('incidents')).split('\n').filter((line) => /^\d/.test(line));
   t.match(incidents.join('\n'), /^.* restores the backup of .*$/, 'the restore is the only incident');
 });
 
 t.test('concurrent restores are rejected, and a killed restore can be run again', { timeout }, async (t) => {
-  const versionBeforeRestore = await versionOf('kept');
+  const versionBeforeRestore = await getResourceVersion('kept');
   const firstRestore = cluster.kubelabInBackground('restore', backupPath, '--yes');
   t.teardown(() => firstRestore.stop());
   await until('the old store has ended', async () => firstRestore.output().stderr.includes('replace the data'), {
@@ -157,8 +157,8 @@ t.test('concurrent restores are rejected, and a killed restore can be run again'
   await firstRestore.stop();
   await cluster.kubelab('restore', backupPath, '--yes');
   t.equal(readFileSync(testFilePath(cluster), 'utf8'), 'saved');
-  t.ok((await versionOf('kept')) > versionBeforeRestore);
-  await untilPods(kubectl, 3);
+  t.ok((await getResourceVersion('kept')) > versionBeforeRestore);
+  await untilPodsReady(kubectl, 3);
   await cluster.untilReady();
 });
 
@@ -187,7 +187,7 @@ t.test("etcdctl's snapshot is restored as the guide says, and by kubelab", { tim
   t.match(await runGuideBlock(1), /restored revision 1000000\d{3} for etcd-raft-2/);
   t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
   await kubectl('create', 'configmap', 'lost');
-  await cluster.kubelab('restore', snapshot, '--yes');
+  await cluster.kubelab('restore', snapshotPath, '--yes');
   t.strictSame([await hasConfigMap('kept'), await hasConfigMap('lost')], [true, false]);
   await cluster.down();
 });
@@ -200,7 +200,7 @@ t.test(
     writeFileSync(dataPathOf('small.yaml'), '{members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1}');
     await newCluster.up('--config', dataPathOf('small.yaml'), '--without', 'dashboard,chaos,dns,history');
     const kubectl = newCluster.kubectl();
-    await Promise.all([untilPods(kubectl, 3), untilReady(newCluster, 'notes')]);
+    await Promise.all([untilPodsReady(kubectl, 3), untilPodReady(newCluster, 'notes')]);
     t.equal(await kubectl('get', 'nodes', '-o', 'name'), 'node/node-1\n');
     const testFilePaths = [testFilePath(newCluster), testFilePath(newCluster, 'volumes/disks')];
     t.equal(await kubectl('exec', 'notes', '--', 'cat', ...testFilePaths), 'savedon a disk');

@@ -87,7 +87,7 @@ t.test('invalid manifests get the same errors as in Kubernetes, and are not stor
   );
 });
 
-const segmentOf = (member: string) => {
+const lastWalSegmentOf = (member: string) => {
   const folder = join(cluster.dataDirectory, member, 'wal');
   return join(folder, readdirSync(folder).sort().at(-1) ?? '');
 };
@@ -96,9 +96,9 @@ t.test(
   'a torn log tail is recovered; a corrupt log is refused while the cluster keeps running',
   async (t) => {
     await cluster.down();
-    const torn = segmentOf('etcd-raft-0');
-    truncateSync(torn, readFileSync(torn).byteLength - 5);
-    const damagedSegment = segmentOf('etcd-raft-1');
+    const tornSegment = lastWalSegmentOf('etcd-raft-0');
+    truncateSync(tornSegment, readFileSync(tornSegment).byteLength - 5);
+    const damagedSegment = lastWalSegmentOf('etcd-raft-1');
     const bytes = readFileSync(damagedSegment);
     bytes.fill(0xff, 200, 260);
     writeFileSync(damagedSegment, bytes);

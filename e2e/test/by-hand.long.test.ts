@@ -27,7 +27,7 @@ import { untilSubnetIsFree } from '../src/turns.js';
 /** The port that the guide uses. */
 const port = 10_443;
 const nobodyUid = 65_534;
-const user = process.getuid?.() === 0 ? { uid: nobodyUid, gid: nobodyUid } : {};
+const userIds = process.getuid?.() === 0 ? { uid: nobodyUid, gid: nobodyUid } : {};
 
 /**
  * The test runs in a copy of the package, because the guide creates a folder there, and the user "nobody"
@@ -41,23 +41,23 @@ for (const name of new Set(['package.json', ...packageEntries]))
     recursive: true,
     filter: (path) => !/\.map$|\/node_modules$/.test(path),
   });
-if (user.uid !== undefined) chownSync(packageCopy, user.uid, user.gid);
+if (userIds.uid !== undefined) chownSync(packageCopy, userIds.uid, userIds.gid);
 
 /**
  * `programs` links to every program on PATH except kubectl, so that kubelab uses its built-in kubectl.
  * `stock` holds the upstream kubectl.
  */
-const [programsFolder, stock] = [join(packageCopy, 'programs'), join(packageCopy, 'stock')];
-for (const folder of [programsFolder, stock]) mkdirSync(folder);
-const searched = [dirname(process.execPath), ...(process.env.PATH ?? '').split(':')].filter(existsSync);
+const [programsFolder, stockKubectlFolder] = [join(packageCopy, 'programs'), join(packageCopy, 'stock')];
+for (const folder of [programsFolder, stockKubectlFolder]) mkdirSync(folder);
+const searchPath = [dirname(process.execPath), ...(process.env.PATH ?? '').split(':')].filter(existsSync);
 const programPaths = new Map(
-  searched
+  searchPath
     .reverse()
     .flatMap((folder) => readdirSync(folder).map((name) => [name, join(folder, name)] as const)),
 );
 for (const [name, path] of programPaths) if (name !== 'kubectl') symlinkSync(path, join(programsFolder, name));
 
-const shell = startGuideShell('/bin/sh', [], { cwd: packageCopy, env: { PATH: programsFolder, HOME: packageCopy }, ...user });
+const shell = startGuideShell('/bin/sh', [], { cwd: packageCopy, env: { PATH: programsFolder, HOME: packageCopy }, ...userIds });
 const servers: Server[] = [];
 const listen = (address: { host: string; port: number }) =>
   new Promise<Server>((resolve, reject) => {
@@ -73,7 +73,7 @@ t.teardown(async () => {
 });
 
 async function expectRefused(t: Test, command: string, reason: RegExp): Promise<void> {
-  const { output, code } = await shell.type(command);
+  const { output, code } = await shell.runLine(command);
   t.match(output, reason, `${command} is refused`);
   t.not(code, 0);
 }
@@ -103,16 +103,16 @@ const mistakesByCommand = new Map<string, (t: Test) => Promise<void>>([
 ]);
 
 t.test('docs/start/by-hand.md works as written, for an ordinary user with either kubectl', async (t) => {
-  await mustRun('cp', ['-L', findKubectls().at(-1) ?? 'kubectl', join(stock, 'kubectl')]);
+  await mustRun('cp', ['-L', findKubectls().at(-1) ?? 'kubectl', join(stockKubectlFolder, 'kubectl')]);
   await untilSubnetIsFree(port);
   // Cleans up even if this test is killed.
-  await shell.type("trap 'node dist/kubelab.mjs --name hand down >/dev/null' EXIT");
+  await shell.runLine("trap 'node dist/kubelab.mjs --name hand down >/dev/null' EXIT");
   for (const step of readGuideSteps()) {
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     await runGuideStep(shell, step);
     if (/^kubectl (get|logs|exec) /.test(step.command))
-      await runGuideStep(shell, step, `PATH=${stock}:$PATH ${step.command}`);
-    t.pass(`${step.command} (${((performance.now() - startedMs) / 1_000).toFixed(1)} s)`);
+      await runGuideStep(shell, step, `PATH=${stockKubectlFolder}:$PATH ${step.command}`);
+    t.pass(`${step.command} (${((performance.now() - startedAtMs) / 1_000).toFixed(1)} s)`);
     await mistakesByCommand.get(step.command)?.(t);
     mistakesByCommand.delete(step.command);
   }

@@ -13,7 +13,7 @@ import { createLinks, dialWire, noBytes, type WireClient } from '@kubelab/wire';
 import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
-import { testCluster, unreplicated } from '../src/cluster.js';
+import { testCluster, unreplicatedConfig } from '../src/cluster.js';
 import { readCredentials, sendRequest } from '../src/direct.js';
 import { until } from '../src/run.js';
 
@@ -34,7 +34,7 @@ t.teardown(() => void otlpReceiver.close());
 process.env.OTEL_EXPORTER_OTLP_LOGS_ENDPOINT = `http://127.0.0.1:${listeningPort(otlpReceiver)}/logs`;
 process.env.OTEL_EXPORTER_OTLP_LOGS_HEADERS = 'key=open';
 
-const cluster = testCluster({ port, nodes: 1, config: unreplicated });
+const cluster = testCluster({ port, nodes: 1, config: unreplicatedConfig });
 t.setTimeout(600_000);
 t.teardown(() => cluster.remove());
 await cluster.up();
@@ -77,7 +77,7 @@ function untilLine(query: LogQuery, expectedLine: string): Promise<string[]> {
   );
 }
 
-const shell = (name: string, script: string) => ({ name, image: 'busybox', command: ['sh', '-c', script] });
+const shellContainer = (name: string, script: string) => ({ name, image: 'busybox', command: ['sh', '-c', script] });
 
 async function createPod(name: string, spec: object): Promise<void> {
   const json = { apiVersion: 'v1', kind: 'Pod', metadata: { name, labels: { app: name } }, spec };
@@ -90,8 +90,8 @@ async function createPod(name: string, spec: object): Promise<void> {
 
 t.test('lines of init containers, containers and deleted pods are stored', async (t) => {
   await createPod('short', {
-    initContainers: [shell('init', 'echo prepared')],
-    containers: [shell('main', "trap 'printf bye; exit' TERM; echo hello >&2; while :; do sleep 0.1; done")],
+    initContainers: [shellContainer('init', 'echo prepared')],
+    containers: [shellContainer('main', "trap 'printf bye; exit' TERM; echo hello >&2; while :; do sleep 0.1; done")],
   });
   t.strictSame(await untilLine({ selector: 'app=short' }, 'hello'), ['prepared', 'hello']);
   await sendRequest(credentials, `${podsUrl}/short`, { method: 'DELETE' });
@@ -109,7 +109,7 @@ t.test('the lines are exported by OTLP', async (t) => {
 
 t.test("a static pod's log is found by label, and RBAC can allow a single pod's log", async (t) => {
   const manifestFolder = join(cluster.dataDirectory, 'node-1', 'manifests');
-  const spec = { containers: [shell('main', 'echo from a file')], restartPolicy: 'Never' };
+  const spec = { containers: [shellContainer('main', 'echo from a file')], restartPolicy: 'Never' };
   const pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -133,7 +133,7 @@ t.test("a static pod's log is found by label, and RBAC can allow a single pod's 
   });
   const dashboardClient = await connectAs('dashboard-0');
   const as = { commonName: 'alice', organizations: [] };
-  const visible = await until(
+  const visibleLines = await until(
     'the role applies',
     async () => {
       const lines = await queryLogLines({ as }, dashboardClient);
@@ -141,7 +141,7 @@ t.test("a static pod's log is found by label, and RBAC can allow a single pod's 
     },
     waitOptions,
   );
-  t.strictSame(visible, ['from a file']);
+  t.strictSame(visibleLines, ['from a file']);
   await t.rejects(queryLogLines({ as, namespace: 'default', pod: 'short' }, dashboardClient), {
     code: 'permissionDenied',
   });
@@ -149,7 +149,7 @@ t.test("a static pod's log is found by label, and RBAC can allow a single pod's 
 
 t.test('no line is lost or repeated when history-0 is down and the kubelet is killed', async (t) => {
   const script = "trap 'echo end $n; exit' TERM; n=0; while :; do echo $n; n=$((n+1)); sleep 0.05; done";
-  await createPod('counter', { containers: [shell('main', `exec 2>/dev/null; ${script}`)] });
+  await createPod('counter', { containers: [shellContainer('main', `exec 2>/dev/null; ${script}`)] });
   await untilLine({ pod: 'counter' }, '3');
   await cluster.kubelab('stop', 'history-0');
   await sendRequest(credentials, `${podsUrl}/counter`, { method: 'DELETE' });

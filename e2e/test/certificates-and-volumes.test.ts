@@ -19,10 +19,10 @@ t.test('a certificate request that kubectl approves results in a working certifi
   if (skip !== undefined) return void t.pass(t.name, { skip });
   const kubectl = cluster.kubectl();
   const pathTo = (name: string) => join(cluster.directory, name);
-  const subject = ['-subj', '/O=testers/CN=jane'];
+  const subjectArgs = ['-subj', '/O=testers/CN=jane'];
   const curveArgs = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256'];
   const outputArgs = ['-keyout', pathTo('jane.key'), '-out', pathTo('jane.csr')];
-  await mustRun('openssl', ['req', '-new', ...curveArgs, '-nodes', ...outputArgs, ...subject]);
+  await mustRun('openssl', ['req', '-new', ...curveArgs, '-nodes', ...outputArgs, ...subjectArgs]);
   const csr = {
     apiVersion: 'certificates.k8s.io/v1',
     kind: 'CertificateSigningRequest',
@@ -67,7 +67,7 @@ t.test('a certificate request that kubectl approves results in a working certifi
 
 t.test('a PVC gets a volume on the node of its pod, and the data survive the pod', async (t) => {
   const kubectl = cluster.kubectl();
-  const storage = {
+  const storageClass = {
     apiVersion: 'storage.k8s.io/v1',
     kind: 'StorageClass',
     metadata: { name: 'local' },
@@ -111,7 +111,7 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
   };
   const untilSucceeded = (name: string) =>
     kubectl('wait', '--for=jsonpath={.status.phase}=Succeeded', `pod/${name}`, '--timeout=60s');
-  await apply(storage, pvc);
+  await apply(storageClass, pvc);
   t.equal(
     await kubectl('get', 'pvc', 'data', '-o=jsonpath={.status.phase}'),
     'Pending',

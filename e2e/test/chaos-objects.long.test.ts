@@ -8,10 +8,10 @@ import { faultNames, faultObjects } from '../src/fault-objects.js';
  * consistency checker (`kubelab verdict`) must report no violations.
  */
 const cluster = testCluster({ port: 22_443, nodes: 2 });
-const subject = new ClusterUnderTest(cluster);
+const inspector = new ClusterUnderTest(cluster);
 
 t.teardown(async () => {
-  await subject.close();
+  await inspector.close();
   await cluster.remove();
 });
 
@@ -20,12 +20,12 @@ t.teardown(async () => {
  * heal immediately.
  */
 const effectChecks: Readonly<Record<string, () => Promise<boolean>>> = {
-  stop: () => subject.isInState('scheduler-1', 'stopped'),
-  pause: () => subject.isInState('node-2', 'paused'),
-  partition: async () => (await subject.suffers('etcd-raft-1')).links['etcd-raft-0']?.[0]?.blocked === true,
-  link: async () => (await subject.suffers('apiserver-0')).links['node-1']?.[0]?.delayMs === 100,
-  disk: async () => (await subject.suffers('etcd-raft-0')).disk?.fsyncDelayMs === 300,
-  clock: async () => (await subject.suffers('scheduler-0')).skewMs === -10_000,
+  stop: () => inspector.isInState('scheduler-1', 'stopped'),
+  pause: () => inspector.isInState('node-2', 'paused'),
+  partition: async () => (await inspector.activeFaultsOf('etcd-raft-1')).links['etcd-raft-0']?.[0]?.blocked === true,
+  link: async () => (await inspector.activeFaultsOf('apiserver-0')).links['node-1']?.[0]?.delayMs === 100,
+  disk: async () => (await inspector.activeFaultsOf('etcd-raft-0')).disk?.fsyncDelayMs === 300,
+  clock: async () => (await inspector.activeFaultsOf('scheduler-0')).skewMs === -10_000,
   api: async () =>
     /InternalError/.test((await cluster.kubectl().result(['get', 'secret', 'unlucky'])).stderr),
 };
@@ -35,7 +35,7 @@ t.test('the cluster starts, the API has Fault objects, and the consistency check
   await cluster.kubelab('verdict', 'start');
   t.match(await cluster.kubectl()('get', 'crd'), /faults\.chaos\.kubelab\.dev/);
   t.match(await cluster.kubectl()('explain', 'fault.spec.duration'), /heals\s+after\s+this\s+time/);
-  await subject.runEcho();
+  await inspector.runEcho();
 });
 
 t.test('a pod partition reports in its status that no pod matches', async (t) => {
@@ -48,53 +48,53 @@ t.test('a pod partition reports in its status that no pod matches', async (t) =>
 
 t.test('all kinds of faults can be active at once, and deleting their objects heals them', async (t) => {
   const kubectl = cluster.kubectl();
-  const statusOf = (name: string, field: string) =>
+  const getStatusField = (name: string, field: string) =>
     kubectl('get', 'fault', name, '-o', `jsonpath={.status.${field}}`);
   t.match(await kubectl.result(['apply', '-f', '-'], faultObjects), { code: 0 });
   for (const name of faultNames)
     await eventually(`fault/${name} is in force`, async () => {
-      const phase = await statusOf(name, 'phase');
+      const phase = await getStatusField(name, 'phase');
       const hasEffect = effectChecks[name];
       return hasEffect === undefined
         ? phase === 'Injected' || phase === 'Healed'
         : phase === 'Injected' && hasEffect();
     });
   await eventually('the fault with a schedule is injected again', async () => {
-    return (await statusOf('pods', 'injections')) === '2';
+    return (await getStatusField('pods', 'injections')) === '2';
   });
-  await eventually('the status has the hits', async () => Number(await statusOf('api', 'hits')) > 0);
+  await eventually('the status has the hits', async () => Number(await getStatusField('api', 'hits')) > 0);
   t.match(await kubectl('get', 'faults'), /NAME\s+KIND\s+TARGET\s+PHASE\s+INJECTIONS\s+HITS\s+AGE/);
   t.match(await kubectl('get', 'events', '--field-selector', 'reason=Injected'), /fault\/partition/);
   t.match(await cluster.kubelab('trace', 'fault/partition'), /status\.phase .*Injected/, 'fault is traced');
   const patchArgs = ['patch', 'fault', 'stop', '--type=merge', '-p', '{"spec":{"target":"leader"}}'];
   t.match((await kubectl.result(patchArgs)).stderr, /cannot change/);
   await kubectl('delete', 'faults', '--all', '--timeout=60s');
-  t.strictSame(await subject.faultyComponents(), []);
+  t.strictSame(await inspector.faultyComponents(), []);
   await cluster.untilReady();
-  await subject.untilVerdictIsClean(t);
+  await inspector.untilVerdictIsClean(t);
 });
 
 t.test('a restarted chaos engine still heals faults, and reapplies them to a restarted target', async (t) => {
   const delayFaultArgs = ['link', 'scheduler-0', 'apiserver', '--delay', '10ms', '--duration', '1h'];
   await cluster.kubelab('chaos', 'inject', ...delayFaultArgs);
   await cluster.kubelab('chaos', 'inject', 'pause', 'node-2', '--duration', '3s');
-  const { pid } = await subject.component('chaos-0');
+  const { pid } = await inspector.component('chaos-0');
   await cluster.kubelab('kill', 'chaos-0');
   await cluster.kubelab('kill', 'scheduler-0');
   await eventually('chaos-0 and scheduler-0 are ready again', async () => {
-    const engine = await subject.component('chaos-0');
-    return engine.pid !== pid && engine.ready && (await subject.component('scheduler-0')).ready;
+    const engine = await inspector.component('chaos-0');
+    return engine.pid !== pid && engine.ready && (await inspector.component('scheduler-0')).ready;
   });
   await eventually('the link is delayed again', async () => {
-    return 'apiserver-0' in (await subject.suffers('scheduler-0')).links;
+    return 'apiserver-0' in (await inspector.activeFaultsOf('scheduler-0')).links;
   });
-  await eventually('node-2 is resumed', () => subject.isInState('node-2', 'running'));
+  await eventually('node-2 is resumed', () => inspector.isInState('node-2', 'running'));
   // The command may get no response, because it kills the engine that should respond.
   await cluster.kubelabResult('chaos', 'inject', 'kill', 'chaos-0');
   await eventually('the engine heals', async () => {
     return (await cluster.kubelabResult('chaos', 'heal')).code === 0;
   });
-  t.strictSame(await subject.faultyComponents(), []);
+  t.strictSame(await inspector.faultyComponents(), []);
   t.match(await cluster.kubelab('chaos', 'heal'), /no fault was active/);
 });
 
@@ -103,12 +103,12 @@ t.test('impossible faults are refused, and the cluster is healthy in the end', a
   const { code, stderr } = await cluster.kubelabResult('chaos', 'inject', ...linkFaultArgs);
   t.equal(code, 2);
   t.match(stderr, /forwards raw HTTPS traffic.*kill, pause or stop/);
-  await subject.untilFaultFree();
+  await inspector.untilFaultFree();
   await cluster.untilReady();
   // Nodes that could not renew their leases have lost their pods. On a busy machine, new pods take some time.
   const rolloutArgs = ['rollout', 'status', 'deployment/echo', '--timeout=20s'];
   await eventually('the pods are back', async () => (await cluster.kubectl().result(rolloutArgs)).code === 0);
-  t.ok((await subject.timeWrite()).tookMs > 0);
+  t.ok((await inspector.timeWrite()).tookMs > 0);
   const faults: { state: string }[] = JSON.parse(await cluster.kubelab('chaos', 'list', '-o', 'json'));
   t.ok(faults.every(({ state }) => state === 'healed' || state === 'failed'));
 });

@@ -8,10 +8,10 @@ import { ClusterUnderTest, eventually } from '../src/cluster-under-test.js';
  * with API objects.
  */
 const cluster = testCluster({ port: 21_443, nodes: 2 });
-const subject = new ClusterUnderTest(cluster);
+const inspector = new ClusterUnderTest(cluster);
 
 t.teardown(async () => {
-  await subject.close();
+  await inspector.close();
   await cluster.remove();
 });
 
@@ -27,35 +27,35 @@ async function injectAndHeal(
   );
   await eventually(`${args.join(' ')} shows`, () => hasEffect(targets));
   await cluster.kubelab('chaos', 'heal', id);
-  t.strictSame(await subject.faultyComponents(), [], `${args.join(' ')} is healed`);
+  t.strictSame(await inspector.faultyComponents(), [], `${args.join(' ')} is healed`);
 }
 
-const pidOf = async (name = '') => (await subject.component(name)).pid;
+const pidOf = async (name = '') => (await inspector.component(name)).pid;
 const listEchoPods = async () =>
   (await cluster.kubectl()('get', 'pods', '-l', 'app=echo', '-o', 'name')).trim().split('\n').sort();
 
 t.test('the cluster and the consistency checker start', async () => {
   await cluster.up();
   await cluster.kubelab('verdict', 'start');
-  await subject.runEcho();
+  await inspector.runEcho();
 });
 
 t.test('process faults kill, restart, pause and stop components', async () => {
-  const originalPids = new Map((await subject.components()).map(({ name, pid }) => [name, pid]));
+  const originalPids = new Map((await inspector.components()).map(({ name, pid }) => [name, pid]));
   const hasRestarted = async (name = '') => ![originalPids.get(name), null].includes(await pidOf(name));
   await injectAndHeal(['kill', 'leader'], ([name]) => hasRestarted(name));
   await injectAndHeal(['restart', 'apiserver-1'], ([name]) => hasRestarted(name));
-  await injectAndHeal(['pause', 'node-2'], () => subject.isInState('node-2', 'paused'));
-  await injectAndHeal(['stop', 'active', 'scheduler'], ([name = '']) => subject.isInState(name, 'stopped'));
-  await injectAndHeal(['kill', 'node-2', '--whole-node'], () => subject.isInState('kube-proxy-2', 'stopped'));
+  await injectAndHeal(['pause', 'node-2'], () => inspector.isInState('node-2', 'paused'));
+  await injectAndHeal(['stop', 'active', 'scheduler'], ([name = '']) => inspector.isInState(name, 'stopped'));
+  await injectAndHeal(['kill', 'node-2', '--whole-node'], () => inspector.isInState('kube-proxy-2', 'stopped'));
   await cluster.untilReady();
 });
 
 t.test('a new leader is elected when a partition isolates the leader', async () => {
-  const isIsolated = async (name: string) => Object.keys((await subject.suffers(name)).links).length === 2;
+  const isIsolated = async (name: string) => Object.keys((await inspector.activeFaultsOf(name)).links).length === 2;
   for (const flags of [[], ['--one-way']])
     await injectAndHeal(['partition', 'leader', '/', 'etcd-raft', ...flags], async () => {
-      const leaders = (await subject.components()).filter(({ role }) => role === 'leader');
+      const leaders = (await inspector.components()).filter(({ role }) => role === 'leader');
       const isolationResults = await Promise.all(leaders.map(({ name }) => isIsolated(name)));
       return isolationResults.includes(false);
     });
@@ -64,18 +64,18 @@ t.test('a new leader is elected when a partition isolates the leader', async () 
 t.test('link faults delay, throttle and drop messages, and can select a message kind', async (t) => {
   await injectAndHeal(
     ['link', 'apiserver', 'etcd-raft', '--delay', '700ms'],
-    async () => (await subject.timeWrite()).tookMs >= 700,
+    async () => (await inspector.timeWrite()).tookMs >= 700,
   );
   await injectAndHeal(['link', 'leader', '*', '--drop', 'AppendEntries'], async () => {
     try {
-      return (await subject.timeWrite()).tookMs >= 3_000;
+      return (await inspector.timeWrite()).tookMs >= 3_000;
     } catch {
       return true; // The write timed out after three seconds.
     }
   });
   const rateFlags = ['--loss', '5%', '--duplicate', '5%', '--reorder', '5%', '--bandwidth', '64KB/s'];
   await injectAndHeal(['link', 'etcd-raft-0', 'etcd-raft-1', ...rateFlags], async () => {
-    const { links } = await subject.suffers('etcd-raft-0');
+    const { links } = await inspector.activeFaultsOf('etcd-raft-0');
     return links['etcd-raft-1']?.[0]?.bandwidthBytesPerSecond === 64_000;
   });
   const args = ['link', 'apiserver', 'node', '--messages', 'watch pods', '--delay', '2s'];
@@ -84,27 +84,27 @@ t.test('link faults delay, throttle and drop messages, and can select a message 
     args.map((word) => (word === 'node' ? 'kubelet' : word)),
     async () => {
       const podsBefore = await listEchoPods();
-      const startedMs = performance.now();
+      const startedAtMs = performance.now();
       await cluster.kubectl()('scale', 'deployment/echo', `--replicas=${podsBefore.length + 1}`);
       await cluster.kubectl()('rollout', 'status', 'deployment/echo', '--timeout=60s');
-      return performance.now() - startedMs >= 2_000;
+      return performance.now() - startedAtMs >= 2_000;
     },
   );
 });
 
 t.test('disk faults replace the leader or crash a member, and clock faults shift timestamps', async () => {
-  await injectAndHeal(['disk', 'leader', '--fsync-delay', '4s'], async ([slow]) => {
-    await subject.timeWrite().catch(() => undefined);
-    return (await subject.withRole('etcd-raft', 'leader')).name !== slow;
+  await injectAndHeal(['disk', 'leader', '--fsync-delay', '4s'], async ([slowMember]) => {
+    await inspector.timeWrite().catch(() => undefined);
+    return (await inspector.findByRole('etcd-raft', 'leader')).name !== slowMember;
   });
   const pid = await pidOf('etcd-raft-0');
   await injectAndHeal(['disk', 'etcd-raft-0', '--full'], async () => {
-    await subject.timeWrite().catch(() => undefined);
+    await inspector.timeWrite().catch(() => undefined);
     return ![pid, null].includes(await pidOf('etcd-raft-0'));
   });
   await cluster.untilReady();
   await injectAndHeal(['clock', 'apiserver', '--skew', '1h'], async () => {
-    const { name } = await subject.timeWrite();
+    const { name } = await inspector.timeWrite();
     const outputFormat = 'jsonpath={.metadata.creationTimestamp}';
     const createdAt = await cluster.kubectl()('get', 'configmap', name, '-o', outputFormat);
     return Date.parse(createdAt) > Date.now() + 1_800_000;
@@ -132,9 +132,9 @@ t.test('both apiservers share the --count of an API fault, and `chaos list` show
 });
 
 t.test('after all faults the cluster is ready, and clients have seen only correct responses', async (t) => {
-  await subject.untilFaultFree();
+  await inspector.untilFaultFree();
   await cluster.untilReady();
-  await subject.untilVerdictIsClean(t);
+  await inspector.untilVerdictIsClean(t);
   const report: unknown = JSON.parse(await cluster.kubelab('chaos', 'report', 'f1', '-o', 'json'));
   t.match(report, { faultId: 'f1', leaderlessMs: Number, lostWrites: 0, failedRequests: Number });
   const reportText = await cluster.kubelab('chaos', 'report', 'f1');

@@ -23,7 +23,7 @@ import {
   Watch,
 } from '@kubernetes/client-node';
 import t from 'tap';
-import { testCluster, unreplicated } from '../src/cluster.js';
+import { testCluster, unreplicatedConfig } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { sleep, until } from '../src/run.js';
 
@@ -33,7 +33,7 @@ import { sleep, until } from '../src/run.js';
 const cluster = testCluster({
   port: 19_243,
   nodes: 1,
-  config: { ...unreplicated, apiservers: 2, without: ['cloud-controller-manager', 'dashboard'] },
+  config: { ...unreplicatedConfig, apiservers: 2, without: ['cloud-controller-manager', 'dashboard'] },
 });
 const config = new KubeConfig();
 const namespace = 'default';
@@ -126,10 +126,10 @@ t.test('all four kinds of patch', async (t) => {
   ]);
   t.strictSame(imagesOf(afterJsonPatch), ['a x', 'b busybox']);
   const containers = [{ name: 'b', image: 'y' }];
-  const strategic = await patch(PatchStrategy.StrategicMergePatch, {
+  const afterStrategicPatch = await patch(PatchStrategy.StrategicMergePatch, {
     spec: { template: { spec: { containers } } },
   });
-  t.strictSame(imagesOf(strategic)?.sort(), ['a x', 'b y'], 'containers merge by name');
+  t.strictSame(imagesOf(afterStrategicPatch)?.sort(), ['a x', 'b y'], 'containers merge by name');
   const afterMergePatch = await patch(PatchStrategy.MergePatch, { spec: { template: { spec: { containers } } } });
   t.strictSame(imagesOf(afterMergePatch), ['b y'], 'a list is replaced');
   const afterApply = await patch(PatchStrategy.ServerSideApply, {
@@ -170,10 +170,10 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
     name: 'twice',
     body: { ...createdConfigMap, data: { a: '1' } },
   });
-  const stale = await errorResponseOf(
+  const conflictError = await errorResponseOf(
     coreApi().replaceNamespacedConfigMap({ namespace, name: 'twice', body: { ...createdConfigMap, data: { a: '2' } } }),
   );
-  t.match(stale, { code: 409, status: { reason: 'Conflict', message: /the object has been modified/ } });
+  t.match(conflictError, { code: 409, status: { reason: 'Conflict', message: /the object has been modified/ } });
   const notFoundError = await errorResponseOf(coreApi().readNamespacedConfigMap({ namespace, name: 'nothing' }));
   t.match(notFoundError, {
     code: 404,
@@ -195,14 +195,14 @@ t.test('errors are Status objects with reason, code and causes', async (t) => {
     'metadata.name',
     'spec.containers[0].ports[0].containerPort',
   ]);
-  const strict = await errorResponseOf(
+  const badOptionError = await errorResponseOf(
     coreApi().createNamespacedConfigMap({
       namespace,
       fieldValidation: 'Often',
       body: { metadata: { name: 'x' } },
     }),
   );
-  t.match(strict, { status: { status: 'Failure' } });
+  t.match(badOptionError, { status: { status: 'Failure' } });
 });
 
 /**
@@ -246,14 +246,14 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
   const addedNames: string[] = [];
   const removedNames: string[] = [];
   let disconnects = 0;
-  let stopped = false;
+  let isStopped = false;
   informer.on('add', ({ metadata }) => void addedNames.push(metadata?.name ?? ''));
   informer.on('delete', ({ metadata }) => void removedNames.push(metadata?.name ?? ''));
   const startInformer = (): Promise<unknown> => informer.start().catch(reconnect);
   const reconnect = async () => {
     disconnects += 1;
     await sleep(50);
-    return stopped ? undefined : startInformer();
+    return isStopped ? undefined : startInformer();
   };
   informer.on('error', () => void reconnect());
   await startInformer();
@@ -269,7 +269,7 @@ t.test('an informer continues when its apiserver exits: no event is missing or r
     timeoutMs: waitTimeoutMs,
   });
   t.strictSame([...removedNames].sort(), [...expectedNames].sort());
-  stopped = true;
+  isStopped = true;
   await informer.stop();
   t.comment(`the watch broke ${disconnects} times`);
 });
@@ -303,18 +303,18 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   const listConfigMaps = () => coreApi().listNamespacedConfigMap({ namespace, labelSelector });
   let lastVersion = (await listConfigMaps()).metadata?.resourceVersion ?? '';
   const seenNames: string[] = [];
-  let stopped = false;
+  let isStopped = false;
   let watchController: AbortController | undefined;
   let disconnects = 0;
   const relist = async () => {
     const { items, metadata } = await listConfigMaps();
-    const version = (item: V1ConfigMap) => Number(item.metadata?.resourceVersion);
-    const missedItems = items.filter((item) => version(item) > Number(lastVersion));
-    for (const item of missedItems.sort((a, b) => version(a) - version(b))) seenNames.push(item.metadata?.name ?? '');
+    const versionOf = (item: V1ConfigMap) => Number(item.metadata?.resourceVersion);
+    const missedItems = items.filter((item) => versionOf(item) > Number(lastVersion));
+    for (const item of missedItems.sort((a, b) => versionOf(a) - versionOf(b))) seenNames.push(item.metadata?.name ?? '');
     lastVersion = metadata?.resourceVersion ?? '';
   };
   const watchLoop = async () => {
-    while (!stopped) {
+    while (!isStopped) {
       const { expired } = await watchOnce(
         { resourceVersion: lastVersion, allowWatchBookmarks: true, labelSelector },
         (eventType, { metadata }) => {
@@ -323,7 +323,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
         },
         (controller) => {
           watchController = controller;
-          if (stopped) controller.abort();
+          if (isStopped) controller.abort();
         },
       );
       disconnects += 1;
@@ -336,7 +336,7 @@ t.test('a watch resumes from the last seen resourceVersion, or from a new list',
   await writeDuringKills('resumed', 30, killApiserverInRound);
   await until('all events are seen', async () => seenNames.length >= 30, { timeoutMs: waitTimeoutMs }).finally(
     () => {
-      stopped = true;
+      isStopped = true;
       watchController?.abort();
     },
   );
@@ -354,23 +354,23 @@ t.test('a Lease elects one leader, and a new leader when the first stops renewin
     metadata: { name },
     spec: { holderIdentity, leaseDurationSeconds: 1, renewTime: new V1MicroTime(Date.now()) },
   });
-  const tries = await Promise.allSettled(
-    ['a', 'b', 'c'].map((who) => leaseApi.createNamespacedLease({ namespace, body: buildLease(who) })),
+  const createResults = await Promise.allSettled(
+    ['a', 'b', 'c'].map((candidate) => leaseApi.createNamespacedLease({ namespace, body: buildLease(candidate) })),
   );
-  t.equal(tries.filter(({ status }) => status === 'fulfilled').length, 1, 'one of three candidates wins');
+  t.equal(createResults.filter(({ status }) => status === 'fulfilled').length, 1, 'one of three candidates wins');
   const initialLease = await leaseApi.readNamespacedLease({ namespace, name });
   const leader = initialLease.spec?.holderIdentity;
   await sleep(1_100);
   t.ok(new Date(String(initialLease.spec?.renewTime)).getTime() + 1_000 < Date.now(), 'the Lease has expired');
-  const takeOver = (who: string) =>
+  const takeOver = (candidate: string) =>
     leaseApi.replaceNamespacedLease({
       namespace,
       name,
-      body: { ...initialLease, spec: { ...buildLease(who).spec, leaseTransitions: 1 } },
+      body: { ...initialLease, spec: { ...buildLease(candidate).spec, leaseTransitions: 1 } },
     });
-  const otherCandidates = ['a', 'b', 'c'].filter((who) => who !== leader);
-  const taken = await Promise.allSettled(otherCandidates.map(takeOver));
-  t.equal(taken.filter(({ status }) => status === 'fulfilled').length, 1, 'only one candidate takes over');
+  const otherCandidates = ['a', 'b', 'c'].filter((candidate) => candidate !== leader);
+  const takeovers = await Promise.allSettled(otherCandidates.map(takeOver));
+  t.equal(takeovers.filter(({ status }) => status === 'fulfilled').length, 1, 'only one candidate takes over');
   const renewalError = await errorResponseOf(
     leaseApi.replaceNamespacedLease({ namespace, name, body: { ...initialLease, spec: buildLease(String(leader)).spec } }),
   );

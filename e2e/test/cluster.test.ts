@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { echoManifest, echoUrl, untilPods, waitTimeoutMs } from '../src/echo.js';
+import { echoManifest, echoUrl, untilPodsReady, waitTimeoutMs } from '../src/echo.js';
 import { curl, findRespondingPods } from '../src/http.js';
 import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
-import { killComponent, underLoad } from '../src/under-load.js';
+import { killComponent, measureFaultUnderLoad } from '../src/under-load.js';
 
 /**
  * Tests the lifecycle of a cluster whose components run as separate processes. kills.long.test.ts kills every
@@ -28,7 +28,7 @@ t.test('`kubelab up` waits until all components are ready, and prints the addres
 });
 
 t.test('`which` prints the holder of a role, and a placeholder for an unknown name', async (t) => {
-  const { name } = await cluster.withRole('etcd-raft', 'leader');
+  const { name } = await cluster.waitForRole('etcd-raft', 'leader');
   t.equal(await cluster.kubelab('which', 'leader'), `${name}\n`);
   t.equal(await cluster.kubelab('which', 'kubelet'), 'node-1\nnode-2\n');
   t.match(await cluster.kubelabResult('which', 'node-7'), {
@@ -41,7 +41,7 @@ t.test('`which` prints the holder of a role, and a placeholder for an unknown na
 t.test('a Service distributes connections over its pods, at its ClusterIP and its NodePort', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('apply', '-f', echoManifest);
-  const pods = await untilPods(kubectl, 3);
+  const pods = await untilPodsReady(kubectl, 3);
   const podNames = new Set(pods.map((pod) => pod.name));
   const service = await kubectl.json('get', 'service', 'echo');
   const clusterIpUrl = `http://${String(service.at('spec.clusterIP'))}:${await detectClusterIpHttpPort()}/`;
@@ -58,8 +58,8 @@ t.test('a Service distributes connections over its pods, at its ClusterIP and it
 t.test(
   'kill -9 of the Raft leader: writes and requests continue, and no acknowledged write is lost',
   async (t) => {
-    const { name } = await cluster.withRole('etcd-raft', 'leader');
-    const outcome = await underLoad(cluster, 'leader', () => killComponent(cluster, name));
+    const { name } = await cluster.waitForRole('etcd-raft', 'leader');
+    const outcome = await measureFaultUnderLoad(cluster, 'leader', () => killComponent(cluster, name));
     t.strictSame(outcome.lostWrites, []);
     await cluster.untilReady();
   },
@@ -99,13 +99,13 @@ t.test('the state is the same after `kubelab down` and `kubelab up`', async (t) 
     return createHash('sha256').update(text).digest('hex');
   };
   const hashBefore = await hashConfigMapUids();
-  const uids = new Set((await untilPods(kubectl, 3)).map((pod) => pod.uid));
+  const podUids = new Set((await untilPodsReady(kubectl, 3)).map((pod) => pod.uid));
   const pids = (await cluster.components()).map((component) => component.pid);
   await cluster.down();
   for (const pid of pids) t.throws(() => process.kill(pid ?? 0, 0), 'no process is left');
   await cluster.up();
   t.equal(await hashConfigMapUids(), hashBefore);
-  t.strictSame(new Set((await untilPods(kubectl, 3)).map((pod) => pod.uid)), uids);
+  t.strictSame(new Set((await untilPodsReady(kubectl, 3)).map((pod) => pod.uid)), podUids);
   await until('the Service answers', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });

@@ -11,8 +11,8 @@ import { collectDeclaredFacts } from '../src/compatibility/declared.js';
 import { fixturesFolder, jsonFacts, findLostFacts, readRecordedFacts, listReleaseFolders } from '../src/compatibility/facts.js';
 import { run } from '../src/run.js';
 
-const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compatibility-'));
-t.teardown(() => rmSync(scratch, { recursive: true, force: true }));
+const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-compatibility-'));
+t.teardown(() => rmSync(tempFolder, { recursive: true, force: true }));
 const currentTypes = join(root, 'dist/types');
 
 function compareTypes({ released, current }: { readonly released: string; readonly current: string }) {
@@ -27,8 +27,8 @@ function compareTypes({ released, current }: { readonly released: string; readon
     paths,
   };
   const files = [join(fixturesFolder, 'library-types.ts')];
-  writeFileSync(join(scratch, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
-  return run(join(root, 'node_modules/.bin/tsc'), ['-p', scratch]);
+  writeFileSync(join(tempFolder, 'tsconfig.json'), JSON.stringify({ compilerOptions, files }));
+  return run(join(root, 'node_modules/.bin/tsc'), ['-p', tempFolder]);
 }
 
 t.test('released commands, flags, defaults, names and scenario syntax still exist', async (t) => {
@@ -56,7 +56,7 @@ t.test('compatibility.long.test.ts still makes every recorded call', async (t) =
 });
 
 t.test('a renamed or narrowed option is detected, and a new one passes', async (t) => {
-  const modifiedTypes = join(scratch, 'types');
+  const modifiedTypes = join(tempFolder, 'types');
   cpSync(currentTypes, modifiedTypes, { recursive: true });
   const originalSource = readFileSync(join(modifiedTypes, 'options.d.ts'), 'utf8');
   for (const [replacement, shouldCompile] of [

@@ -9,7 +9,7 @@ t.teardown(() => cluster.remove());
 
 const containersYaml = (command: string) =>
   `[{ name: main, image: busybox, args: ['-c', '${command}'], env: [{ name: VERSION, value: one }] }]`;
-const workload = (kind: string, name: string, extraSpec: string) => `
+const workloadYaml = (kind: string, name: string, extraSpec: string) => `
 ---
 apiVersion: apps/v1
 kind: ${kind}
@@ -40,9 +40,9 @@ spec:
   schedule: '@every 10s'
   jobTemplate:
     spec: { template: { spec: { restartPolicy: Never, containers: ${containersYaml('true')} } } }
-${workload('Deployment', 'web', 'replicas: 3')}
-${workload('StatefulSet', 'db', 'replicas: 2\n  serviceName: db')}
-${workload('DaemonSet', 'agent', 'updateStrategy: { type: RollingUpdate }')}
+${workloadYaml('Deployment', 'web', 'replicas: 3')}
+${workloadYaml('StatefulSet', 'db', 'replicas: 2\n  serviceName: db')}
+${workloadYaml('DaemonSet', 'agent', 'updateStrategy: { type: RollingUpdate }')}
 `;
 
 t.test('deployment, statefulset, daemonset, job and cronjob', async (t) => {

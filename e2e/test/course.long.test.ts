@@ -1,16 +1,16 @@
-import { shell, startRun } from '@kubelab/tab/testing';
+import { runShell, startRun } from '@kubelab/tab/testing';
 import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { runChapterInTab } from '../src/chapters.js';
-import { chapterFiles, readCourseFile, mustRunLine, type RunLine, tryExercises } from '../src/course.js';
+import { chapterFiles, readCourseFile, mustRunLine, type RunLine, testExercises } from '../src/course.js';
 
 /** Runs the course's exercises and chapters against the simulated browser cluster, in virtual time. */
 const simulation = await startRun();
-const runCommand: RunLine = (line) => shell(simulation, line);
+const runCommand: RunLine = (line) => runShell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 
 t.test('each exercise fails its check until its solution is applied', (t) =>
-  tryExercises(t, runCommand, ({ runsInTab }, index) => runsInTab && (!isBrief || index % 2 === 0)),
+  testExercises(t, runCommand, ({ runsInTab }, index) => runsInTab && (!isBrief || index % 2 === 0)),
 );
 
 t.test('the chapters link to every exercise', async (t) => {

@@ -231,11 +231,11 @@ t.test('custom resources with kubectl', async (t) => {
         '--timeout=20s',
         'crd/clusters.postgres.example.com',
       );
-      const small = writeManifest(
+      const smallDatabasePath = writeManifest(
         'small.yaml',
         databaseYaml('small', '{ storage: { size: 1Gi, class: fast }, users: [{ name: app }] }'),
       );
-      await kubectl('apply', '-f', small);
+      await kubectl('apply', '-f', smallDatabasePath);
       t.strictSame((await kubectl.json('get', 'pgc', 'small')).at('spec'), {
         instances: 3,
         mode: 'primary',

@@ -3,13 +3,13 @@ import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { launchChromium } from '../src/browser.js';
 import { serveSite } from '../src/site-server.js';
-import { textLayoutProblems } from '../src/text-layout.js';
+import { findTextLayoutProblems } from '../src/text-layout.js';
 
 /**
  * Opens every dashboard view of the simulated browser cluster, and looks for text that overlaps or is cut
  * off. With KUBELAB_SCREENSHOTS=DIRECTORY, it also saves a screenshot of each check.
  */
-const screenshots = process.env.KUBELAB_SCREENSHOTS;
+const screenshotFolder = process.env.KUBELAB_SCREENSHOTS;
 const screens = {
   phone: { width: 390, height: 844 },
   projector: { width: 1920, height: 1080 },
@@ -59,10 +59,10 @@ async function findLayoutProblems(name: string): Promise<string[]> {
     for (const [screen, size] of Object.entries(screens)) {
       await page.setViewportSize(size);
       problems.push(
-        ...(await textLayoutProblems(page)).map((fault) => `${screen}, ${colorScheme}: ${fault}`),
+        ...(await findTextLayoutProblems(page)).map((fault) => `${screen}, ${colorScheme}: ${fault}`),
       );
-      if (screenshots)
-        await page.screenshot({ path: join(screenshots, `${name}-${screen}-${colorScheme}.png`) });
+      if (screenshotFolder)
+        await page.screenshot({ path: join(screenshotFolder, `${name}-${screen}-${colorScheme}.png`) });
     }
   }
   return problems;
@@ -175,6 +175,6 @@ t.test('the layout check finds each kind of problem', waitOptions, async (t) => 
   const memberLabel = page.locator('.elector-facts strong').first();
   for (const [fault, style] of Object.entries(brokenStyles)) {
     await memberLabel.evaluate((element, text) => (element.style.cssText = text), style);
-    t.match((await textLayoutProblems(page)).join('\n'), `${fault}: "etcd-raft-0"`);
+    t.match((await findTextLayoutProblems(page)).join('\n'), `${fault}: "etcd-raft-0"`);
   }
 });

@@ -25,7 +25,7 @@ const shellContainer = (script: string) => ({
   args: ['-c', script],
   resources: { requests: { cpu: '20m', memory: '16Mi' } },
 });
-const workload = (kind: string, name: string, spec: object, podSpec: object) => ({
+const buildWorkload = (kind: string, name: string, spec: object, podSpec: object) => ({
   apiVersion: kind === 'Job' ? 'batch/v1' : 'apps/v1',
   kind,
   metadata: { name, namespace: name === 'crowd' ? 'crowd' : 'default' },
@@ -51,16 +51,16 @@ const crashingPod = {
 };
 const manifests: readonly object[] = [
   { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'crowd' } },
-  workload('Deployment', 'crowd', { replicas: podCount }, { ...hollowNodePlacement, containers: [shellContainer('')] }),
-  workload('Deployment', 'web', { replicas: 3 }, { containers: [shellContainer('sleep 10000')] }),
-  workload(
+  buildWorkload('Deployment', 'crowd', { replicas: podCount }, { ...hollowNodePlacement, containers: [shellContainer('')] }),
+  buildWorkload('Deployment', 'web', { replicas: 3 }, { containers: [shellContainer('sleep 10000')] }),
+  buildWorkload(
     'StatefulSet',
     'db',
     { replicas: 1, serviceName: 'db' },
     { containers: [shellContainer(countingScript)] },
   ),
-  workload('DaemonSet', 'agent', {}, { containers: [shellContainer('sleep 10000')] }),
-  workload('Job', 'sum', { completions: 2 }, { restartPolicy: 'Never', containers: [shellContainer('true')] }),
+  buildWorkload('DaemonSet', 'agent', {}, { containers: [shellContainer('sleep 10000')] }),
+  buildWorkload('Job', 'sum', { completions: 2 }, { restartPolicy: 'Never', containers: [shellContainer('true')] }),
   {
     apiVersion: 'v1',
     kind: 'Pod',

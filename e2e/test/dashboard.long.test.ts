@@ -25,7 +25,7 @@ t.teardown(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const signInLink = async () => (await cluster.kubelab('dashboard')).trim();
+const createSignInLink = async () => (await cluster.kubelab('dashboard')).trim();
 
 function currentDashboard(): DashboardPage {
   if (dashboard === undefined) throw new Error('no page is open');
@@ -38,14 +38,14 @@ async function fetchSessionCookie(url: string): Promise<string> {
 }
 
 t.test('the cluster starts, and its login link opens the dashboard', async (t) => {
-  const welcome = await cluster.up();
-  t.match(welcome, /http:\/\/127\.0\.0\.1:18299\/login\?token=[\w-]{32}/);
+  const upOutput = await cluster.up();
+  t.match(upOutput, /http:\/\/127\.0\.0\.1:18299\/login\?token=[\w-]{32}/);
   dashboard = await openDashboard(cluster);
   await currentDashboard().page.waitForSelector('[data-component=etcd-raft-0]');
 });
 
 t.test('requests without credentials, with a used link or from other origins are refused', async (t) => {
-  const url = await signInLink();
+  const url = await createSignInLink();
   const loginResponse = await fetch(url, { redirect: 'manual' });
   t.equal(loginResponse.status, 303);
   t.match(loginResponse.headers.get('set-cookie'), /; HttpOnly; SameSite=Strict/);
@@ -61,15 +61,15 @@ t.test('requests without credentials, with a used link or from other origins are
     });
   t.equal((await post({})).status, 403, 'a write needs an Origin header');
   t.equal((await post({ origin: 'https://evil.example' })).status, 403);
-  const sameOrigin = await post({ origin });
-  t.equal(sameOrigin.status, 200);
-  t.match(await sameOrigin.json(), { answer: { name: 'etcd-raft-0' } });
-  const store = await fetch(`${origin}/dashboard/call`, {
+  const sameOriginResponse = await post({ origin });
+  t.equal(sameOriginResponse.status, 200);
+  t.match(await sameOriginResponse.json(), { answer: { name: 'etcd-raft-0' } });
+  const txnResponse = await fetch(`${origin}/dashboard/call`, {
     method: 'POST',
     headers: { cookie, origin },
     body: JSON.stringify({ component: 'etcd-raft-0', method: 'store.txn' }),
   });
-  t.equal(store.status, 403, 'methods that no view needs are forbidden');
+  t.equal(txnResponse.status, 403, 'methods that no view needs are forbidden');
   const forgedCookieResponse = await fetch(`${origin}/api/v1/pods`, { headers: { cookie: `${cookie}x` } });
   t.equal(forgedCookieResponse.status, 401);
 });
@@ -107,7 +107,7 @@ t.test('the session survives reloads, works in other tabs, and is not sent to ot
 t.test(
   'the dashboard sends a Content Security Policy, and proxied programs get a stricter one',
   async (t) => {
-    const cookie = await fetchSessionCookie(await signInLink());
+    const cookie = await fetchSessionCookie(await createSignInLink());
     const page = await fetch(`${origin}/`);
     t.match(
       page.headers.get('content-security-policy'),
@@ -121,7 +121,7 @@ t.test(
 );
 
 t.test('requests of the dashboard are made as the signed-in user', async (t) => {
-  const cookie = await fetchSessionCookie(await signInLink());
+  const cookie = await fetchSessionCookie(await createSignInLink());
   const review = await fetch(`${origin}/apis/authentication.k8s.io/v1/selfsubjectreviews`, {
     method: 'POST',
     headers: { cookie, origin, 'content-type': 'application/json' },
@@ -129,23 +129,23 @@ t.test('requests of the dashboard are made as the signed-in user', async (t) => 
   });
   t.match(await review.json(), { status: { userInfo: { username: 'kubernetes-admin' } } });
   const certificate = (name: string) => cluster.certificate(name);
-  const response = await statusWithCertificate(certificate('dashboard-0'), 18_244, '/api/v1/secrets');
+  const response = await fetchStatusAs(certificate('dashboard-0'), 18_244, '/api/v1/secrets');
   t.equal(response, 403, 'dashboard-0 itself may read nothing');
   t.equal(
-    await statusWithCertificate(certificate('admin'), 18_298, '/dashboard/session'),
+    await fetchStatusAs(certificate('admin'), 18_298, '/dashboard/session'),
     200,
     'a client certificate authenticates over HTTPS',
   );
-  const statusForNode = await statusWithCertificate(certificate('node-1'), 18_298, '/dashboard/traces');
+  const statusForNode = await fetchStatusAs(certificate('node-1'), 18_298, '/dashboard/traces');
   t.equal(statusForNode, 403, 'only operators may read traces');
   t.equal(
-    await statusWithCertificate(certificate('node-1'), 18_298, '/dashboard/message'),
+    await fetchStatusAs(certificate('node-1'), 18_298, '/dashboard/message'),
     403,
     'only operators may open messages',
   );
 });
 
-function statusWithCertificate(
+function fetchStatusAs(
   tls: { ca: Buffer; cert: Buffer; key: Buffer },
   port: number,
   path: string,
@@ -270,22 +270,22 @@ t.test('the trace of an apply contains at least four components', async (t) => {
  * it. Some faults need no healing.
  */
 const faultForms: Readonly<
-  Record<string, { readonly typed?: Readonly<Record<string, string>>; readonly healButton?: string }>
+  Record<string, { readonly inputs?: Readonly<Record<string, string>>; readonly healButton?: string }>
 > = {
   Kill: {},
   Pause: { healButton: 'Heal' },
   Stop: { healButton: 'Heal' },
   Restart: {},
   Partition: { healButton: 'Heal' },
-  Link: { typed: { Delay: '20' }, healButton: 'Heal everything' },
+  Link: { inputs: { Delay: '20' }, healButton: 'Heal everything' },
   Disk: { healButton: 'Heal' },
   Clock: { healButton: 'Heal' },
   Certificate: { healButton: 'Heal' },
   DNS: { healButton: 'Heal' },
-  Pods: { typed: { Selector: 'app=victim' } },
-  'Pod partition': { typed: { 'Between these pods': 'app=victim', 'And these': '*' }, healButton: 'Heal' },
-  'Pod delay': { typed: { 'Between these pods': 'app=victim', 'And these': '*' }, healButton: 'Heal' },
-  API: { typed: { 'Service account': 'default/default' }, healButton: 'Heal' },
+  Pods: { inputs: { Selector: 'app=victim' } },
+  'Pod partition': { inputs: { 'Between these pods': 'app=victim', 'And these': '*' }, healButton: 'Heal' },
+  'Pod delay': { inputs: { 'Between these pods': 'app=victim', 'And these': '*' }, healButton: 'Heal' },
+  API: { inputs: { 'Service account': 'default/default' }, healButton: 'Heal' },
 };
 
 /** These faults need pods with network namespaces. fault-contract.long.test.ts injects them. */
@@ -303,12 +303,12 @@ t.test('the dashboard injects, shows and heals every kind of fault; data stays c
     (await kindButtons.allTextContents()).sort(),
     [...Object.keys(faultForms), ...containerFaults].sort(),
   );
-  for (const [title, { typed = {}, healButton }] of Object.entries(faultForms)) {
+  for (const [title, { inputs = {}, healButton }] of Object.entries(faultForms)) {
     await kindButtons.filter({ hasText: new RegExp(`^${title}$`) }).click();
-    for (const [label, text] of Object.entries(typed)) await page.getByLabel(label).fill(text);
-    const submit = page.locator('.fault-submit');
-    const confirmation = page.locator('.chaos-message', { hasText: `${await submit.textContent()}: done` });
-    await submit.click();
+    for (const [label, text] of Object.entries(inputs)) await page.getByLabel(label).fill(text);
+    const submitButton = page.locator('.fault-submit');
+    const confirmation = page.locator('.chaos-message', { hasText: `${await submitButton.textContent()}: done` });
+    await submitButton.click();
     const [id = ''] = /f\d+/.exec((await confirmation.textContent()) ?? '') ?? [];
     const hasText = `${id} ·`;
     if (healButton !== undefined) {

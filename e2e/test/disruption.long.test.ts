@@ -2,7 +2,7 @@ import t from 'tap';
 import { testCluster } from '../src/cluster.js';
 import { listReadyPods } from '../src/echo.js';
 import { until } from '../src/run.js';
-import { expectNoFailures, type ServiceLoad, serviceLoad } from '../src/service-load.js';
+import { expectNoFailures, type ServiceLoad, startServiceLoad } from '../src/service-load.js';
 
 /** Scales and updates a Deployment, and drains and kills nodes, while clients send requests. */
 const cluster = testCluster({ port: 17_043, nodes: 3 });
@@ -55,7 +55,7 @@ spec:
   ports: [{ port: 80, targetPort: 8080, nodePort: ${nodePort} }]
 `;
 
-let urls: readonly string[] = [];
+let serviceUrls: readonly string[] = [];
 let load: ServiceLoad;
 
 async function listReadyPodNodes(): Promise<string[]> {
@@ -69,12 +69,12 @@ t.before(async () => {
   await kubectl.applyText(manifest);
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=90s');
   const clusterIp = await kubectl('get', 'service', 'web', '-o=jsonpath={.spec.clusterIP}');
-  urls = [`http://127.0.0.1:${nodePort}/`, `http://${clusterIp}/`];
+  serviceUrls = [`http://127.0.0.1:${nodePort}/`, `http://${clusterIp}/`];
 });
 
-async function scale(to: number): Promise<void> {
+async function scale(replicaCount: number): Promise<void> {
   const kubectl = cluster.kubectl();
-  await kubectl('scale', 'deployment/web', `--replicas=${to}`);
+  await kubectl('scale', 'deployment/web', `--replicas=${replicaCount}`);
   await kubectl('rollout', 'status', 'deployment/web', '--timeout=90s');
 }
 
@@ -83,7 +83,7 @@ t.test(
   async (t) => {
     const kubectl = cluster.kubectl();
     await scale(3);
-    load = serviceLoad(urls, { clients: 100, pauseMs: 500 });
+    load = startServiceLoad(serviceUrls, { clients: 100, pauseMs: 500 });
     await scale(replicasMax);
     expectNoFailures(t, load, 'during the scale-up');
     await kubectl('set', 'env', 'deployment/web', 'RELEASE=two');
@@ -94,7 +94,7 @@ t.test(
     expectNoFailures(t, load, 'during the scale-down');
     t.ok(load.responseCount() > 1_000, `${load.responseCount()} requests`);
     await scale(replicas);
-    load = serviceLoad(urls, { clients: 2, pauseMs: 10 });
+    load = startServiceLoad(serviceUrls, { clients: 2, pauseMs: 10 });
   },
 );
 

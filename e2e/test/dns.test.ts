@@ -36,17 +36,17 @@ const fqdnOf = (name: string) => `${name}.default.svc.cluster.local`;
 async function createResolver(): Promise<Resolver> {
   const kubectl = cluster.kubectl();
   const jsonPath = '{.items[0].endpoints[0].addresses[0]}:{.items[0].ports[0].port}';
-  const slices = ['get', 'endpointslices', '-n', 'kube-system', `-o=jsonpath=${jsonPath}`];
-  const server = await until(
+  const getSlicesArgs = ['get', 'endpointslices', '-n', 'kube-system', `-o=jsonpath=${jsonPath}`];
+  const serverAddress = await until(
     'the server is an endpoint of kube-dns',
     async () => {
-      const { stdout } = await kubectl.result([...slices, '-l', 'kubernetes.io/service-name=kube-dns']);
+      const { stdout } = await kubectl.result([...getSlicesArgs, '-l', 'kubernetes.io/service-name=kube-dns']);
       return /^[\d.]+:\d+$/.test(stdout) && stdout;
     },
     waitOptions,
   );
   const resolver = new Resolver({ timeout: 5_000, tries: 2 });
-  resolver.setServers([server]);
+  resolver.setServers([serverAddress]);
   return resolver;
 }
 

@@ -19,17 +19,17 @@ t.test('kubelab/echo serves after SIGTERM until requests stop arriving', async (
   const url = `http://127.0.0.1:${/"port":(\d+)/.exec(String(startupLine))?.[1]}/`;
   await curl(url, 10_000);
 
-  let servedMs = performance.now();
-  const deadlineMs = servedMs + 2 * idleTimeoutMs;
+  let lastServedAtMs = performance.now();
+  const deadlineMs = lastServedAtMs + 2 * idleTimeoutMs;
   server.kill('SIGTERM');
   let failedAfterMs = Number.POSITIVE_INFINITY;
   while (performance.now() < deadlineMs) {
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     if ((await curl(url, 10_000).catch(() => undefined)) === undefined) {
-      failedAfterMs = performance.now() - servedMs;
+      failedAfterMs = performance.now() - lastServedAtMs;
       break;
     }
-    servedMs = startedMs;
+    lastServedAtMs = startedAtMs;
     await sleep(20);
   }
   // On a busy machine, this client can pause for so long that the server correctly exits. A failure after a

@@ -10,21 +10,21 @@ import { run } from '../src/run.js';
  * Debian's etcd. Exit codes and output must be equal, except for values that always differ between
  * clusters: IDs, sizes and times.
  */
-const scratch = mkdtempSync(join(tmpdir(), 'kubelab-compared-'));
+const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-compared-'));
 let stores: readonly StoreProcess[] = [];
 
 t.before(async () => {
   await requireEtcd();
-  const pki = await createMemberPki(join(scratch, 'pki'));
+  const pki = await createMemberPki(join(tempFolder, 'pki'));
   stores = await Promise.all([
-    startMember({ name: 'm', dataDirectory: join(scratch, 'own'), pki, ports: await findFreePorts() }),
-    startEtcd({ name: 'm', dataDirectory: join(scratch, 'etcd'), pki, ports: await findFreePorts() }),
+    startMember({ name: 'm', dataDirectory: join(tempFolder, 'own'), pki, ports: await findFreePorts() }),
+    startEtcd({ name: 'm', dataDirectory: join(tempFolder, 'etcd'), pki, ports: await findFreePorts() }),
   ]);
 });
 
 t.teardown(async () => {
   await Promise.all(stores.map((store) => store.stop()));
-  rmSync(scratch, { recursive: true, force: true });
+  rmSync(tempFolder, { recursive: true, force: true });
 });
 
 interface CommandResult {

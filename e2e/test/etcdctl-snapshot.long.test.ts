@@ -21,8 +21,8 @@ import { run } from '../src/run.js';
  * Moves snapshots between kubelab's store and etcd, with etcdctl and with kubelab's own restore command. Also
  * tests the quota, and `etcdctl check perf`.
  */
-const scratch = mkdtempSync(join(tmpdir(), 'kubelab-snapshot-'));
-const tempPath = (name: string): string => join(scratch, name);
+const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-snapshot-'));
+const tempPath = (name: string): string => join(tempFolder, name);
 const pki = pkiFiles(tempPath('pki'));
 const offlineEtcdctl = createEtcdctl({});
 const runningStores: StoreProcess[] = [];
@@ -31,8 +31,8 @@ async function memberOptions(name: string): Promise<MemberOptions> {
   return { name, dataDirectory: tempPath(name), pki, ports: await findFreePorts() };
 }
 
-async function stopAtTeardown(starting: Promise<StoreProcess>): Promise<StoreProcess> {
-  const store = await starting;
+async function stopAtTeardown(pendingStore: Promise<StoreProcess>): Promise<StoreProcess> {
+  const store = await pendingStore;
   runningStores.push(store);
   return store;
 }
@@ -44,7 +44,7 @@ t.before(async () => {
 
 t.teardown(async () => {
   await Promise.all(runningStores.map((store) => store.stop()));
-  rmSync(scratch, { recursive: true, force: true });
+  rmSync(tempFolder, { recursive: true, force: true });
 });
 
 async function enableAuth({ etcdctl }: StoreProcess): Promise<void> {
@@ -59,7 +59,7 @@ interface SnapshotStatus {
   readonly totalSize: number;
 }
 
-async function statusOf(file: string): Promise<SnapshotStatus> {
+async function readSnapshotStatus(file: string): Promise<SnapshotStatus> {
   return JSON.parse(await offlineEtcdctl('snapshot', 'status', file, '-w', 'json'));
 }
 
@@ -140,9 +140,9 @@ async function verifyTestData(
 t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
   const kubelabMember = await stopAtTeardown(startMember(await memberOptions('etcd-raft-0')));
   const testData = await writeTestData(kubelabMember);
-  const saved = await kubelabMember.etcdctl('snapshot', 'save', tempPath('own.db'));
-  t.match(saved, /Snapshot saved at/);
-  const status = await statusOf(tempPath('own.db'));
+  const saveOutput = await kubelabMember.etcdctl('snapshot', 'save', tempPath('own.db'));
+  t.match(saveOutput, /Snapshot saved at/);
+  const status = await readSnapshotStatus(tempPath('own.db'));
   t.equal(status.revision, testData.revision);
   t.ok(status.totalKey > 1_005 && status.totalKey < 1_030, `${status.totalKey} entries in all buckets`);
   t.match(
@@ -173,7 +173,7 @@ t.test('etcdctl and etcd can use a snapshot that kubelab saved', async (t) => {
   await t.rejects(restoreMember({ ...restoreOptions, snapshot: tempPath('own.db') }), /has a member in it already/);
   const restoredMember = await stopAtTeardown(startMember(restoreOptions));
   await restoredMember.etcdctl('snapshot', 'save', tempPath('again.db'));
-  t.match(await statusOf(tempPath('again.db')), { revision: status.revision, totalKey: status.totalKey });
+  t.match(await readSnapshotStatus(tempPath('again.db')), { revision: status.revision, totalKey: status.totalKey });
   await verifyTestData(t, restoredMember, testData);
   await enableAuth(restoredMember);
   const readerFlags = ['--user', 'reader:word'];
@@ -222,7 +222,7 @@ t.test('a bumped revision is compacted, and survives another snapshot', async (t
     await t.rejects(restoreMember({ ...bumpOptions, restoreFlags }), /give both --mark-compacted and/);
   await restoreMember({ ...bumpOptions, restoreFlags: [...bumpFlags, '--mark-compacted'] });
   const store = await stopAtTeardown(startMember(bumpOptions));
-  const { revision } = await statusOf(tempPath('own.db'));
+  const { revision } = await readSnapshotStatus(tempPath('own.db'));
   t.equal(await revisionOf(store), revision + 5e9);
   t.equal(await store.etcdctl('get', 'changed', '--print-value-only'), 'second\n');
   t.match((await store.etcdctl.result('get', 'changed', `--rev=${revision}`)).stderr, /has been compacted/);
@@ -237,7 +237,7 @@ t.test('a bumped revision is compacted, and survives another snapshot', async (t
 t.test('a snapshot of an empty store is valid', async (t) => {
   const kubelabMember = await stopAtTeardown(startMember(await memberOptions('empty')));
   await kubelabMember.etcdctl('snapshot', 'save', tempPath('empty.db'));
-  t.equal((await statusOf(tempPath('empty.db'))).revision, 0, 'as in etcd, the revision is 0 without keys');
+  t.equal((await readSnapshotStatus(tempPath('empty.db'))).revision, 0, 'as in etcd, the revision is 0 without keys');
   const restoreOptions = await memberOptions('empty-again');
   const { stdout } = await restoreMember({ ...restoreOptions, snapshot: tempPath('empty.db') });
   t.match(stdout, /^restored revision 1 /);

@@ -86,11 +86,11 @@ t.test('txn: all kinds of compares, both branches', async (t) => {
   const script = 'value("t") = "x"\nversion("t") > "0"\n\nput t y\nget t\n\nget t\n\n';
   t.equal(await etcdctl.withInput(script, 'txn'), 'SUCCESS\n\nOK\n\nt\ny\n');
   t.match(await etcdctl.withInput(script, 'txn'), /^FAILURE\n\nt\ny\n/);
-  const twice = await run('etcdctl', ['txn'], {
+  const duplicatePut = await run('etcdctl', ['txn'], {
     env: etcdctl.environment,
     input: '\nput t a\nput t b\n\n\n',
   });
-  t.match(twice.stderr, /duplicate key given in txn request/);
+  t.match(duplicatePut.stderr, /duplicate key given in txn request/);
   t.equal(
     await etcdctl.withInput('mod("none") = "0"\n\nput none 1\n\nget none\n\n', 'txn', '--interactive'),
     'compares:\nsuccess requests (get, put, del):\nfailure requests (get, put, del):\nSUCCESS\n\nOK\n',
@@ -158,8 +158,8 @@ t.test('leases: grant, time-to-live, keep-alive, list, revoke', async (t) => {
     timeoutMs: 10_000,
   });
   await keepAlive.stop();
-  const short = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '2'))?.[1] ?? '';
-  await etcdctl('put', 'short', 'v', `--lease=${short}`);
+  const expiringLease = /^lease ([0-9a-f]+)/.exec(await etcdctl('lease', 'grant', '2'))?.[1] ?? '';
+  await etcdctl('put', 'short', 'v', `--lease=${expiringLease}`);
   await until('the key expires', async () => (await etcdctl('get', 'short')) === '', { timeoutMs: 15_000 });
 });
 
@@ -169,10 +169,10 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
       (await etcdctl.result('endpoint', 'health')).stderr,
     /is healthy/,
   );
-  const status: EndpointStatus[] = await etcdctlJson('endpoint', 'status');
-  t.equal(status.length, 3);
-  t.equal(new Set(status.map((endpoint) => endpoint.Status.leader)).size, 1);
-  for (const { Status: memberStatus } of status) {
+  const statuses: EndpointStatus[] = await etcdctlJson('endpoint', 'status');
+  t.equal(statuses.length, 3);
+  t.equal(new Set(statuses.map((endpoint) => endpoint.Status.leader)).size, 1);
+  for (const { Status: memberStatus } of statuses) {
     t.match(memberStatus.version, /^3\.\d+\.\d+$/);
     t.ok(memberStatus.header.revision > 1 && memberStatus.header.member_id > 0);
     t.ok(memberStatus.raftTerm > 0 && memberStatus.raftTerm === memberStatus.header.raft_term);
@@ -202,9 +202,9 @@ t.test('endpoint health, status, hashkv; compaction; defrag; alarms', async (t) 
 
 t.test('member list, transfer of leadership, add and remove of a member that never started', async (t) => {
   t.match(await etcdctl('member', 'list'), /^[0-9a-f]{1,16}, started, etcd-raft-0, https:/m);
-  const status: EndpointStatus[] = await etcdctlJson('endpoint', 'status');
-  const follower = status.find((endpoint) => endpoint.Status.leader !== endpoint.Status.header.member_id);
-  const leader = status.find((endpoint) => endpoint.Status.leader === endpoint.Status.header.member_id);
+  const statuses: EndpointStatus[] = await etcdctlJson('endpoint', 'status');
+  const follower = statuses.find((endpoint) => endpoint.Status.leader !== endpoint.Status.header.member_id);
+  const leader = statuses.find((endpoint) => endpoint.Status.leader === endpoint.Status.header.member_id);
   const followerLine = (await etcdctl('member', 'list'))
     .split('\n')
     .find((text) => text.includes(follower?.Endpoint ?? 'nobody'));

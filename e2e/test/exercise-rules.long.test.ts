@@ -1,20 +1,20 @@
 import type { ExerciseList } from '@kubelab/chaos';
-import { shell, startRun } from '@kubelab/tab/testing';
+import { runShell, startRun } from '@kubelab/tab/testing';
 import t from 'tap';
-import { readCourseFile, mustRunLine, type RunLine, tryRepairs } from '../src/course.js';
+import { readCourseFile, mustRunLine, type RunLine, testRepairs } from '../src/course.js';
 
 /**
  * Tests exercises in the simulated browser cluster: alternative solutions, cleanup, permissions and custom
  * exercise files.
  */
 const simulation = await startRun();
-const runCommand: RunLine = (line) => shell(simulation, line);
+const runCommand: RunLine = (line) => runShell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 const options = { timeout: 300_000 };
 const [, guideExample = ''] = /```yaml\n(.*?)```/s.exec(readCourseFile('teachers.md')) ?? [];
 
 /** Starts the example exercise from teachers.md, with additional setup steps. */
-function startCustom(...steps: readonly string[]) {
+function startCustomExercise(...steps: readonly string[]) {
   const lines = steps.map((step) => `  - ${step}\n`).join('');
   simulation.cluster.user.files.set('closed.yaml', guideExample.replace('check:', `${lines}check:`));
   return runCommand('kubelab exercise start ./closed.yaml');
@@ -24,7 +24,7 @@ const { exercises }: ExerciseList = JSON.parse(await mustSucceed('kubelab exerci
 
 for (const { name, runsInTab } of exercises)
   if (runsInTab)
-    t.test(`only correct solutions pass exercise ${name}`, options, (t) => tryRepairs(t, runCommand, name));
+    t.test(`only correct solutions pass exercise ${name}`, options, (t) => testRepairs(t, runCommand, name));
 
 t.test('an exercise can be ended unsolved, which reverts its changes', options, async (t) => {
   const getNodesCommand = "kubectl get nodes -o 'jsonpath={.items[*].spec}{.items[*].metadata.labels}'";
@@ -45,7 +45,7 @@ t.test('an exercise can be ended unsolved, which reverts its changes', options, 
 });
 
 t.test("a teacher's exercise hides its answers, and survives a restart of chaos-0", options, async (t) => {
-  t.match(await startCustom(), { code: 0, output: /Since the holidays/ });
+  t.match(await startCustomExercise(), { code: 0, output: /Since the holidays/ });
   t.notMatch((await runCommand('kubelab exercise check -o json')).output, /How many|replicas|asks for/);
   t.match(await mustSucceed('kubelab exercise hint'), /Hint 1 of 1: How many/);
   await mustSucceed(
@@ -59,12 +59,12 @@ t.test("a teacher's exercise hides its answers, and survives a restart of chaos-
 });
 
 t.test('a set-up that fails is undone', options, async (t) => {
-  t.match(await startCustom('stop: scheduler', 'expect: pods web ready 1'), {
+  t.match(await startCustomExercise('stop: scheduler', 'expect: pods web ready 1'), {
     code: 1,
     output: /could not be set up: line 17/,
   });
   const repairStep = 'patch: { object: deployment/web, merge: { spec: { replicas: 2 } } }';
-  t.match(await startCustom(repairStep, 'wait: deployment web runs 2'), { code: 1, output: /already passes/ });
+  t.match(await startCustomExercise(repairStep, 'wait: deployment web runs 2'), { code: 1, output: /already passes/ });
   t.match(await runCommand('kubelab exercise start wrong-terminal'), { code: 1, output: /your own machine/ });
   t.notMatch(await mustSucceed('kubectl get namespaces'), /exercise/);
 });
@@ -86,6 +86,6 @@ t.test('chaos-0 gets no access to Secrets and Roles', options, async (t) => {
 
 t.test('an exercise does not start if the user has already created its namespace', options, async (t) => {
   await mustSucceed('kubelab exercise end && kubectl create namespace exercise');
-  t.match(await startCustom(), { code: 1, output: /"exercise" already exists/ });
+  t.match(await startCustomExercise(), { code: 1, output: /"exercise" already exists/ });
   t.match(await mustSucceed('kubectl get namespace exercise'), /Active/);
 });

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { tryExercises } from '../src/course.js';
+import { testExercises } from '../src/course.js';
 import { startLearnerShell } from '../src/learner-shell.js';
 
 /**
@@ -9,5 +9,5 @@ import { startLearnerShell } from '../src/learner-shell.js';
 const runCommand = await startLearnerShell(t, 15_643);
 
 t.test('each exercise fails its check until its solution is applied', (t) =>
-  tryExercises(t, runCommand, ({ level, runsInTab }) => level === 3 && runsInTab),
+  testExercises(t, runCommand, ({ level, runsInTab }) => level === 3 && runsInTab),
 );

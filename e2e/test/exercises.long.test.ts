@@ -1,6 +1,6 @@
 import t from 'tap';
 import { isBrief } from '../src/brief.js';
-import { tryExercises, tryRepairs } from '../src/course.js';
+import { testExercises, testRepairs } from '../src/course.js';
 import { startLearnerShell } from '../src/learner-shell.js';
 
 /**
@@ -10,10 +10,10 @@ import { startLearnerShell } from '../src/learner-shell.js';
 const runCommand = await startLearnerShell(t, 28_843);
 
 t.test('each exercise fails its check until its solution is applied', (t) =>
-  tryExercises(t, runCommand, ({ name, runsInTab }) => !runsInTab || name === 'forbidden'),
+  testExercises(t, runCommand, ({ name, runsInTab }) => !runsInTab || name === 'forbidden'),
 );
 
 if (!isBrief)
   t.test('the backup exercise is not solved by recreating the application', (t) =>
-    tryRepairs(t, runCommand, 'wrong-terminal'),
+    testRepairs(t, runCommand, 'wrong-terminal'),
   );

@@ -10,7 +10,7 @@ import t from 'tap';
 import { parse, stringify } from 'yaml';
 import { checkCorpus } from '../failover/corpus/check.js';
 import { mistakes } from '../failover/corpus/corpus.js';
-import { checkExample, failoverExamples, kubelabEntry, scratchFolder } from '../src/failover.js';
+import { checkExample, failoverExamples, kubelabEntry, createScratchFolder } from '../src/failover.js';
 import { mustRun } from '../src/run.js';
 
 const missingRequirements = await unmetRequirements(createRealWorld({ host: 'test' }), [
@@ -22,7 +22,7 @@ t.test(
   "a generated test plan finds the example's misconfiguration, and the suggested fix passes",
   { timeout: 500_000 },
   async (t) => {
-    const planPath = join(await scratchFolder(t), 'plan.yaml');
+    const planPath = join(await createScratchFolder(t), 'plan.yaml');
     const appPath = join(failoverExamples, 'web/naive-app.yaml');
     await mustRun(process.execPath, [kubelabEntry, 'test', '--app', appPath, '--plan', planPath]);
     const plan = parse(readFileSync(planPath, 'utf8'));

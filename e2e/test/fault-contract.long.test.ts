@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import t from 'tap';
 import { root } from '../src/cluster.js';
 import { checkContract } from '../src/fault-contract/on-processes.js';
-import { withContractTable } from '../src/fault-contract/table.js';
+import { replaceContractTable } from '../src/fault-contract/table.js';
 
 t.test('the table of fault effects in the manual is up to date', async (t) => {
   const manualText = readFileSync(join(root, 'docs/faults/nodes-and-pods.md'), 'utf8');
   t.match(manualText, '| `power-off node-2` |');
-  t.equal(manualText, withContractTable(manualText), "run 'npm run generate'");
+  t.equal(manualText, replaceContractTable(manualText), "run 'npm run generate'");
 });
 
 t.test('faults have the documented effect in the userspace proxy mode', (t) =>

@@ -50,9 +50,9 @@ t.test('healing works after chaos-0, the kubelet or the whole cluster was killed
   t.strictSame(await countFaultEffectsInCluster(), noEffects);
 
   healAll = await injectAll();
-  const supervisor = Number(await mustRun('ps', ['-o', 'ppid=', '-p', await pidOf('etcd-raft-0')]));
+  const supervisorPid = Number(await mustRun('ps', ['-o', 'ppid=', '-p', await pidOf('etcd-raft-0')]));
   const pids = (await cluster.components()).flatMap(({ pid }) => pid ?? []);
-  for (const pid of [supervisor, ...pids]) process.kill(pid, 'SIGKILL');
+  for (const pid of [supervisorPid, ...pids]) process.kill(pid, 'SIGKILL');
   await sleep(1_000);
   await cluster.up();
   await healAll();

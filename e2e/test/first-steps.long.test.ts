@@ -23,7 +23,7 @@ t.teardown(async () => {
  * Disables shared workers, which tab.long.test.ts covers. Also sets `window.usesSpare` if the active worker
  * started as a spare: a standby worker that makes rewinding fast.
  */
-const watchWorkers = `delete window.SharedWorker;
+const workerSpyScript = `delete window.SharedWorker;
   window.Worker = class extends Worker {
     postMessage(message) {
       this.hasTrailed ||= message.type === 'trail';
@@ -33,16 +33,16 @@ const watchWorkers = `delete window.SharedWorker;
   };`;
 
 /** Each page has its own storage, like another browser. */
-async function visit(url: string, width = 1280): Promise<Page> {
+async function openPage(url: string, width = 1280): Promise<Page> {
   const newPage = await browser.newPage({ viewport: { width, height: 720 }, reducedMotion: 'reduce' });
   newPage.setDefaultTimeout(90_000);
   newPage.on('pageerror', ({ message }) => pageErrors.push(message));
-  await newPage.addInitScript(watchWorkers);
+  await newPage.addInitScript(workerSpyScript);
   await newPage.goto(url);
   return newPage;
 }
 
-const page = await visit(site.url);
+const page = await openPage(site.url);
 const prompt = page.getByLabel('Command', { exact: true });
 const clickButton = (name: string) => page.getByRole('button', { name, exact: true }).click();
 const outputOf = (command: string) =>
@@ -101,8 +101,8 @@ t.test('long output is shown from its top', waitOptions, async (t) => {
   await runCommand('kubectl get deployment web -o yaml');
   await outputOf('-o yaml');
   const commandLineBox = await page.locator('.transcript-line').last().boundingBox();
-  const screen = await page.locator('.transcript').boundingBox();
-  t.ok(commandLineBox !== null && screen !== null && Math.abs(commandLineBox.y - screen.y) < commandLineBox.height);
+  const terminalBox = await page.locator('.transcript').boundingBox();
+  t.ok(commandLineBox !== null && terminalBox !== null && Math.abs(commandLineBox.y - terminalBox.y) < commandLineBox.height);
 });
 
 t.test(
@@ -135,7 +135,7 @@ t.test('a shared link opens the election at the same message on a small screen',
   await page.locator('.stepper-passed', { hasText: 'dropped' }).waitFor();
   const stepperText = await stepperTextOf(page);
   await clickButton('Copy a link');
-  const otherPage = await visit(await page.getByLabel('The link').inputValue(), 390);
+  const otherPage = await openPage(await page.getByLabel('The link').inputValue(), 390);
   await clickButton('Close');
   await otherPage.getByRole('button', { name: 'Deliver it' }).waitFor();
   t.equal(await stepperTextOf(otherPage), stepperText);
@@ -217,7 +217,7 @@ t.test(
     await page.goto(`${site.url}#/course/03-store/3`);
     await page.locator('.term').first().click();
     t.match(await page.locator('.term-definition').textContent(), /\w+ \w+/);
-    const otherPage = await visit(`${site.url}#/?moment=damaged`);
+    const otherPage = await openPage(`${site.url}#/?moment=damaged`);
     t.match(await otherPage.getByRole('alert').textContent(), /link/);
     t.strictSame(pageErrors, []);
   },

@@ -14,22 +14,22 @@ skipFileIf(missingPrograms('etcdctl'));
  * the fixture. It holds an etcd member's data at revision 28, with 24 keys under `key/`.
  */
 const fixtureFolder = join(root, 'e2e/fixtures/format-1');
-const scratch = mkdtempSync(join(tmpdir(), 'kubelab-format-1-'));
-t.teardown(() => rmSync(scratch, { recursive: true, force: true }));
+const tempFolder = mkdtempSync(join(tmpdir(), 'kubelab-format-1-'));
+t.teardown(() => rmSync(tempFolder, { recursive: true, force: true }));
 
 for (const [folder, backend] of [
   ['etcd-raft-0', 'memory'],
   ['etcd-raft-lmdb', 'lmdb'],
 ] as const)
   t.test(`a member's data is complete after opening: --backend ${backend}`, async (t) => {
-    const dataDirectory = join(scratch, folder);
+    const dataDirectory = join(tempFolder, folder);
     cpSync(join(fixtureFolder, folder), dataDirectory, { recursive: true });
     const startFixtureMember = async () =>
       startMember({
         name: 'etcd-raft-0',
         dataDirectory,
         ports: await findFreePorts(),
-        pki: await createMemberPki(join(scratch, 'pki')),
+        pki: await createMemberPki(join(tempFolder, 'pki')),
         initialCluster: 'etcd-raft-0=127.0.0.1:26461',
         flags: ['--backend', backend],
       });

@@ -12,7 +12,7 @@ import { until } from '../src/run.js';
  */
 const cluster = testCluster({ port: 24_043, nodes: 1 });
 const recordingPath = join(cluster.dataDirectory, 'kill.ndjson');
-const saved = join(cluster.dataDirectory, 'incident.html');
+const htmlPath = join(cluster.dataDirectory, 'incident.html');
 const waitOptions = { timeoutMs: 60_000 };
 let incidentId = '';
 let newLeaderLine = '';
@@ -31,7 +31,7 @@ t.test('`kill`, `chaos report`, `incidents --follow` and a recording show the sa
       followCommand.output().stderr.includes('waiting for the next failure'),
     waitOptions,
   );
-  const { name: victim } = await cluster.withRole('etcd-raft', 'leader');
+  const { name: victim } = await cluster.waitForRole('etcd-raft', 'leader');
   const { stderr } = await cluster.kubelabResult('kill', victim);
   t.match(stderr, /leads after [\d.]+ s\n.*none was lost.*\n.*is ready after [\d.]+ s.*\nincident \d+: /);
   incidentId = /incident (\d+):/.exec(stderr)?.[1] ?? '';
@@ -59,8 +59,8 @@ t.test('the incident is listed, printed and saved', async (t) => {
   );
   t.match(report, /Impact .*API.*\.\nCause +The etcd leader, .* was killed\./);
   t.match(report, /^Caveats .*No Service traffic was observed\./ms);
-  await cluster.kubelab('incidents', incidentId, '--all', '--save', saved);
-  t.match(readFileSync(saved, 'utf8'), `id="step-${steps.length}"`);
+  await cluster.kubelab('incidents', incidentId, '--all', '--save', htmlPath);
+  t.match(readFileSync(htmlPath, 'utf8'), `id="step-${steps.length}"`);
   t.match(await cluster.kubelabResult('incidents', '999'), { code: 1, stderr: /no incident 999/ });
 });
 
@@ -79,8 +79,8 @@ t.test('the dashboard shows the timeline, step links, a download and new inciden
     /^#\/logs\?component=etcd-raft-\d&sinceMs=\d+&untilMs=\d+$/,
   );
   const [download] = await Promise.all([page.waitForEvent('download'), page.click('text=Save as HTML')]);
-  const title = (path: string) => /<title>.*<\/title>/.exec(readFileSync(path, 'utf8'))?.[0];
-  t.equal(title(await download.path()), title(saved));
+  const readTitle = (path: string) => /<title>.*<\/title>/.exec(readFileSync(path, 'utf8'))?.[0];
+  t.equal(readTitle(await download.path()), readTitle(htmlPath));
   await dashboard.open('#/incidents/last');
   await page.waitForSelector('.story-step');
   await cluster.kubelab('stop', 'dns-0');

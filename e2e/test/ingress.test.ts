@@ -41,7 +41,7 @@ t.before(async () => {
     async () => (await kubectl.result(['get', 'ingressclass', 'kubelab'])).code === 0,
     { timeoutMs: 20_000 },
   );
-  await apply(buildService('web'), slice('web', port), buildService('empty'));
+  await apply(buildService('web'), buildEndpointSlice('web', port), buildService('empty'));
   await apply(
     buildIngress('web', {
       tls: [{ hosts: ['web.example.com'], secretName: 'web' }],
@@ -79,7 +79,7 @@ const buildService = (name: string, spec: object = {}) => ({
   metadata: metadataFor(name),
   spec: { ports: [{ port: 80 }], ...spec },
 });
-const slice = (name: string, port: number) => ({
+const buildEndpointSlice = (name: string, port: number) => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   addressType: 'IPv4',
@@ -156,7 +156,7 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
     `--key=${pathTo('tls.key')}`,
   );
   const ca = readFileSync(pathTo('tls.crt'));
-  const subject = () =>
+  const fetchStatusAndCommonName = () =>
     new Promise<string | false>((resolve) => {
       const options = {
         host: '127.0.0.1',
@@ -176,7 +176,7 @@ t.test('a TLS Secret that is created later is used for its host', async (t) => {
       clientRequest.on('error', () => resolve(false));
       clientRequest.end();
     });
-  t.equal(await until('the certificate is used', subject, { timeoutMs: 10_000 }), '200 web.example.com');
+  t.equal(await until('the certificate is used', fetchStatusAndCommonName, { timeoutMs: 10_000 }), '200 web.example.com');
 });
 
 t.test('WebSockets are forwarded', async (t) => {
@@ -201,7 +201,7 @@ t.test('a LoadBalancer Service is served at its address, and follows changes of 
   const { port } = backend.address() as AddressInfo;
   const buildLoadBalancer = (servicePort: number) =>
     buildService('balancer', { type: 'LoadBalancer', ports: [{ port: servicePort }] });
-  await apply(buildLoadBalancer(18_181), slice('balancer', port));
+  await apply(buildLoadBalancer(18_181), buildEndpointSlice('balancer', port));
   const getExternalIp = async () =>
     (await kubectl('get', 'service', 'balancer', '-o=jsonpath={.status.loadBalancer.ingress[0].ip}')) ||
     false;

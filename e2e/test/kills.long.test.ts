@@ -1,6 +1,6 @@
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { echoManifest, echoUrl, listReadyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
+import { echoManifest, echoUrl, listReadyPods, untilPodsReady, waitTimeoutMs } from '../src/echo.js';
 import { curl, findRespondingPods } from '../src/http.js';
 import {
   listIncidents,
@@ -11,7 +11,7 @@ import {
 } from '../src/recorded-history.js';
 import { sleep, until } from '../src/run.js';
 import { reserveEchoPort } from '../src/turns.js';
-import { killComponent, underLoad } from '../src/under-load.js';
+import { killComponent, measureFaultUnderLoad } from '../src/under-load.js';
 
 /**
  * Kills the process of each component in turn, and then a whole node, and checks that the cluster recovers.
@@ -25,21 +25,21 @@ t.test('the cluster starts and serves the example', async (t) => {
   await cluster.up();
   const kubectl = cluster.kubectl();
   await kubectl('apply', '-f', echoManifest);
-  t.equal((await untilPods(kubectl, 3)).length, 3);
+  t.equal((await untilPodsReady(kubectl, 3)).length, 3);
   await until('the NodePort answers', async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
 });
 
 const victims: readonly { title: string; findName: () => Promise<string> }[] = [
-  { title: 'the Raft leader', findName: async () => (await cluster.withRole('etcd-raft', 'leader')).name },
-  { title: 'a follower', findName: async () => (await cluster.withRole('etcd-raft', 'follower')).name },
+  { title: 'the Raft leader', findName: async () => (await cluster.waitForRole('etcd-raft', 'leader')).name },
+  { title: 'a follower', findName: async () => (await cluster.waitForRole('etcd-raft', 'follower')).name },
   { title: 'an apiserver', findName: async () => 'apiserver-0' },
   { title: 'the other apiserver', findName: async () => 'apiserver-1' },
-  { title: 'the active scheduler', findName: async () => (await cluster.withRole('scheduler', 'active')).name },
+  { title: 'the active scheduler', findName: async () => (await cluster.waitForRole('scheduler', 'active')).name },
   {
     title: 'the active controller-manager',
-    findName: async () => (await cluster.withRole('controller-manager', 'active')).name,
+    findName: async () => (await cluster.waitForRole('controller-manager', 'active')).name,
   },
   { title: 'a kube-proxy', findName: async () => 'kube-proxy-1' },
   { title: 'the endpoint', findName: async () => 'endpoint-0' },
@@ -48,7 +48,7 @@ const victims: readonly { title: string; findName: () => Promise<string> }[] = [
 for (const [index, { title, findName }] of victims.entries()) {
   t.test(`kill -9 of ${title}: writes and requests continue; no acknowledged write is lost`, async (t) => {
     const name = await findName();
-    const outcome = await underLoad(cluster, `victim-${index}`, () => killComponent(cluster, name));
+    const outcome = await measureFaultUnderLoad(cluster, `victim-${index}`, () => killComponent(cluster, name));
     t.strictSame(outcome.lostWrites, []);
     t.comment(
       `${name}: writes back after ${Math.round(outcome.writeOutageMs)} ms, requests after ${Math.round(outcome.requestOutageMs)} ms`,
@@ -60,13 +60,13 @@ for (const [index, { title, findName }] of victims.entries()) {
 t.test('standbys replace a killed scheduler and controller-manager, and complete a scale-up', async (t) => {
   const kubectl = cluster.kubectl();
   await Promise.all([
-    killComponent(cluster, (await cluster.withRole('scheduler', 'active')).name),
-    killComponent(cluster, (await cluster.withRole('controller-manager', 'active')).name),
+    killComponent(cluster, (await cluster.waitForRole('scheduler', 'active')).name),
+    killComponent(cluster, (await cluster.waitForRole('controller-manager', 'active')).name),
   ]);
   await kubectl('scale', 'deployment/echo', '--replicas=5');
-  t.equal((await untilPods(kubectl, 5)).length, 5);
+  t.equal((await untilPodsReady(kubectl, 5)).length, 5);
   await kubectl('scale', 'deployment/echo', '--replicas=3');
-  await untilPods(kubectl, 3);
+  await untilPodsReady(kubectl, 3);
   await cluster.untilReady();
 });
 
@@ -97,7 +97,7 @@ t.test('a new watch works after each apiserver has been killed', async (t) => {
 
 t.test('pods keep running when their kubelet is killed, and the restarted kubelet adopts them', async (t) => {
   const kubectl = cluster.kubectl();
-  const podsBefore = await untilPods(kubectl, 3);
+  const podsBefore = await untilPodsReady(kubectl, 3);
   const node = podsBefore[0]?.node ?? 'node-1';
   await killComponent(cluster, node);
   t.ok((await findRespondingPods(echoUrl, 9)).size === 3, 'all pods respond while their kubelet is gone');
@@ -118,7 +118,7 @@ t.test('pods keep running when their kubelet is killed, and the restarted kubele
 
 t.test('a container restarts after its process is killed', async (t) => {
   const kubectl = cluster.kubectl();
-  const [pod] = await untilPods(kubectl, 3);
+  const [pod] = await untilPodsReady(kubectl, 3);
   const { body } = await curl(`http://${pod?.ip}:8080/`);
   const echoResponse: { pid: number } = JSON.parse(body);
   process.kill(echoResponse.pid, 'SIGKILL');
@@ -130,7 +130,7 @@ t.test('a container restarts after its process is killed', async (t) => {
       ) === 1,
     { timeoutMs: waitTimeoutMs },
   );
-  t.equal((await untilPods(kubectl, 3)).length, 3);
+  t.equal((await untilPodsReady(kubectl, 3)).length, 3);
   t.match((await listIncidents(cluster)).at(-1), { title: `pod default/${pod?.name} crashed` });
 });
 
@@ -138,7 +138,7 @@ let nodeIncidentId = 0;
 
 t.test('pods of a node that goes down move to the other node', async (t) => {
   const kubectl = cluster.kubectl();
-  const pods = await untilPods(kubectl, 3);
+  const pods = await untilPodsReady(kubectl, 3);
   const node = pods[0]?.node ?? 'node-1';
   await cluster.kubelab('kill', node, '--whole-node');
   await until(
@@ -163,7 +163,7 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
 });
 
 t.test('an external kill -9 becomes an incident, and all incidents survive a cluster restart', async (t) => {
-  const { name, pid } = await cluster.withRole('etcd-raft', 'leader');
+  const { name, pid } = await cluster.waitForRole('etcd-raft', 'leader');
   process.kill(Number(pid), 'SIGKILL');
   const hasKillIncident = async () =>
     (await listIncidents(cluster)).at(-1)?.title === `${name} (the leader) went down`;
@@ -181,6 +181,6 @@ t.test('an external kill -9 becomes an incident, and all incidents survive a clu
   t.match(historyBefore.loss, { lines: [{ text: String }], nodes: [{ name: 'node-1' }] });
   await cluster.down();
   await cluster.up();
-  await untilPods(cluster.kubectl(), 3);
+  await untilPodsReady(cluster.kubectl(), 3);
   t.strictSame(await readHistory(), historyBefore);
 });

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipFileIf } from '@kubelab/world/needs';
 import t from 'tap';
-import { writeClusterIpEcho, listReadyPods, untilPods, waitTimeoutMs } from '../src/echo.js';
+import { writeClusterIpEcho, listReadyPods, untilPodsReady, waitTimeoutMs } from '../src/echo.js';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { createKubectl, type Kubectl, kubectlsToTest, missingKubectl } from '../src/kubectl.js';
 import { until } from '../src/run.js';
@@ -26,7 +26,7 @@ t.test('kubectl manages the example from start to end', async (t) => {
         await kubectl('rollout', 'status', 'deployment/echo', '--timeout=60s'),
         /successfully rolled out/,
       );
-      const pods = await untilPods(kubectl, 3);
+      const pods = await untilPodsReady(kubectl, 3);
       t.equal(new Set(pods.map((pod) => pod.node)).size, 2, 'the pods are on two nodes');
       t.match(
         await kubectl('get', 'pods', '-o', 'wide'),
@@ -38,7 +38,7 @@ t.test('kubectl manages the example from start to end', async (t) => {
       t.match(await kubectl('logs', pods[0]?.name ?? ''), /listens/);
       const watch = kubectl.background('get', 'pods', '-w');
       await kubectl('scale', 'deployment/echo', '--replicas=4');
-      await untilPods(kubectl, 4);
+      await untilPodsReady(kubectl, 4);
       await until(
         'the watch shows a fourth pod',
         async () => (watch.output().stdout.match(/^echo-\S+\s+1\/1/gm) ?? []).length >= 4,
@@ -56,7 +56,7 @@ t.test('kubectl manages the example from start to end', async (t) => {
 });
 
 /** kubectl that authenticates with this token. */
-function withToken(token: string): Kubectl {
+function kubectlWithToken(token: string): Kubectl {
   const kubeconfig = join(cluster.directory, 'token.kubeconfig');
   const skipTlsVerify = 'insecure-skip-tls-verify: true';
   writeFileSync(
@@ -79,7 +79,7 @@ current-context: x
 t.test('a token of kubectl create token is valid until its account is deleted', async (t) => {
   const adminKubectl = cluster.kubectl();
   await adminKubectl('create', 'serviceaccount', 'robot');
-  const robotKubectl = withToken((await adminKubectl('create', 'token', 'robot')).trim());
+  const robotKubectl = kubectlWithToken((await adminKubectl('create', 'token', 'robot')).trim());
   const username = await robotKubectl('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}');
   t.equal(username, 'system:serviceaccount:default:robot');
   const forbiddenResult = await robotKubectl.result(['get', 'configmaps']);
@@ -88,17 +88,17 @@ t.test('a token of kubectl create token is valid until its account is deleted', 
     'configmaps is forbidden: User "system:serviceaccount:default:robot" cannot list resource "configmaps" in API group "" ' +
       'in the namespace "default"',
   );
-  const short = await adminKubectl.result(['create', 'token', 'robot', '--duration', '5m']);
-  t.match(short.stderr, /may not specify a duration less than 10 minutes/);
+  const shortDurationResult = await adminKubectl.result(['create', 'token', 'robot', '--duration', '5m']);
+  t.match(shortDurationResult.stderr, /may not specify a duration less than 10 minutes/);
   await adminKubectl('create', 'serviceaccount', 'passing');
-  const revokedKubectl = withToken((await adminKubectl('create', 'token', 'passing')).trim());
+  const revokedKubectl = kubectlWithToken((await adminKubectl('create', 'token', 'passing')).trim());
   await adminKubectl('delete', 'serviceaccount', 'passing');
   const unauthorizedResult = await revokedKubectl.result(['get', 'pods']);
   t.match(unauthorizedResult.stderr, /You must be logged in to the server/);
 });
 
 /** A role and a binding that `kubectl auth reconcile` merges into the existing ones. */
-const wider = `
+const reconcileManifest = `
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata: { name: part }
@@ -134,7 +134,7 @@ t.test('all versions of kubectl create, bind, check and reconcile roles', async 
     );
     t.equal(await canI('get', 'pods', '--subresource=log', '--as', 'ann'), 'no', title);
     t.match(await canI('--list', ...asDeveloper), /\[\/metrics\] +\[\] +\[get\]/, title);
-    const reconcileResult = await kubectl.result(['auth', 'reconcile', '-f', '-'], wider);
+    const reconcileResult = await kubectl.result(['auth', 'reconcile', '-f', '-'], reconcileManifest);
     t.match(reconcileResult.stdout, /clusterrole.rbac.authorization.k8s.io\/part reconciled/, title);
     const verbs = await kubectl('get', 'clusterrole', 'part', '-o', 'jsonpath={.rules[*].verbs[*]}');
     t.equal(verbs, 'get list', `${title}: reconcile keeps the existing verbs`);

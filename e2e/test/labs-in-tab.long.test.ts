@@ -1,5 +1,5 @@
 import { type LabSummary, splitComment } from '@kubelab/chaos';
-import { callComponent, advanceTime, runUntilSettled, shell, startRun, advanceUntil } from '@kubelab/tab/testing';
+import { callComponent, advanceTime, runUntilSettled, runShell, startRun, advanceUntil } from '@kubelab/tab/testing';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
 import { mustRunLine, type RunLine } from '../src/course.js';
@@ -10,7 +10,7 @@ import { expectDocumentedResult, expectNoLabLeftovers, promptPattern, stepThroug
  * time on the simulated browser cluster. chaos-0 is the component that executes scenarios.
  */
 const simulation = await startRun();
-const runCommand: RunLine = (line) => shell(simulation, line);
+const runCommand: RunLine = (line) => runShell(simulation, line);
 const mustSucceed = (line: string) => mustRunLine(runCommand, line);
 const { labs } = await callComponent<{ labs: LabSummary[] }>(simulation, 'chaos-0', 'lab.list');
 const options = { timeout: 300_000 };
@@ -28,9 +28,9 @@ async function startCommand(line: string) {
   return command;
 }
 
-for (const { name, look: inspectionCommands, show } of labs)
+for (const { name, look: inspectionCommands, show: diagramParts } of labs)
   t.test(`the lab ${name} passes, and its commands work`, options, async (t) => {
-    t.ok(show, 'the lab specifies which parts of the diagram to show');
+    t.ok(diagramParts, 'the lab specifies which parts of the diagram to show');
     const lab = await startCommand(`kubelab scenario run ${name} --step`);
     const waitForPrompt = () =>
       advanceUntil(simulation, () => lab.code !== undefined || (lab.output.endsWith('.\n') && promptPattern.test(lab.output)));
@@ -160,8 +160,8 @@ t.test('a scenario file gets no permissions that its user lacks', options, async
   await advanceTime(simulation, 2_000);
   const runStep = (step: string, user = 'learner', impersonatedUser?: object) =>
     runAs(user, 'scenario.run', { scenario: `verdict: false\nsteps: [{ ${step} }]`, as: impersonatedUser });
-  const applyStep = (type: string, namespace: string) =>
-    `apply: { ${type}, metadata: { name: own, namespace: ${namespace} } }`;
+  const applyStep = (typeFields: string, namespace: string) =>
+    `apply: { ${typeFields}, metadata: { name: own, namespace: ${namespace} } }`;
   const configMapType = 'apiVersion: v1, kind: ConfigMap';
   t.match(await runStep(applyStep(configMapType, 'default')), '"passed":1,"failed":0');
   for (const [step, permission] of [
@@ -172,13 +172,13 @@ t.test('a scenario file gets no permissions that its user lacks', options, async
     ['expect: { object: configmap/a, namespace: kube-system, path: .data, absent: true }', 'get configmaps'],
   ] as const)
     t.match(await runStep(step), `learner lacks: ${permission}`);
-  const taint = 'outOfService: node-1';
+  const taintStep = 'outOfService: node-1';
   t.match(
-    await runStep(taint, 'learner', { commonName: 'admin', organizations: ['system:masters'] }),
+    await runStep(taintStep, 'learner', { commonName: 'admin', organizations: ['system:masters'] }),
     'learner lacks: patch nodes',
   );
   t.match(
-    await runStep(taint, 'dashboard-0', { commonName: 'visitor', organizations: [] }),
+    await runStep(taintStep, 'dashboard-0', { commonName: 'visitor', organizations: [] }),
     'visitor lacks: patch nodes',
   );
   t.match(await runAs('learner', 'exercise.start', { name: 'unwelcome' }), 'learner lacks: patch nodes');

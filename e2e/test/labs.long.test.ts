@@ -60,8 +60,8 @@ t.test(
     t.notMatch(stdout, /sleep 1s/, 'steps after the failure do not run');
     t.match(stdout, /1 passed, 1 failed/);
     writeFileSync(scenarioPath, 'title: wrong\nsteps:\n  - expect: pods are fine\n');
-    const wrong = await cluster.kubelabResult('scenario', 'run', scenarioPath);
-    t.equal(wrong.code, 2);
-    t.match(wrong.stderr, /line 3: 'pods are fine' is not a condition; write 'pods /);
+    const syntaxErrorResult = await cluster.kubelabResult('scenario', 'run', scenarioPath);
+    t.equal(syntaxErrorResult.code, 2);
+    t.match(syntaxErrorResult.stderr, /line 3: 'pods are fine' is not a condition; write 'pods /);
   },
 );

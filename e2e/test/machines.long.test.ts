@@ -46,8 +46,8 @@ async function createMachine(t: Test, ...commandPrefix: readonly string[]) {
   });
   await runInside('ip', 'link', 'set', 'lo', 'up');
   await runInside('sysctl', '-w', 'net.ipv4.ip_forward=0');
-  const stored = (): unknown => JSON.parse(readFileSync(join(dataDirectory, 'cluster.json'), 'utf8'));
-  return { directory, dataDirectory, runInside: runInside, kubelab, stored };
+  const readClusterConfig = (): unknown => JSON.parse(readFileSync(join(dataDirectory, 'cluster.json'), 'utf8'));
+  return { directory, dataDirectory, runInside: runInside, kubelab, readClusterConfig };
 }
 type Machine = Awaited<ReturnType<typeof createMachine>>;
 
@@ -70,7 +70,7 @@ function privilegedTest(name: string, body: (t: Test) => Promise<void>): void {
 
 privilegedTest("without forwarding, root's cluster has a network of its own, and keeps it", async (t) => {
   const machine = await createMachine(t);
-  const { dataDirectory, runInside: runInside, kubelab, stored: readClusterConfig } = machine;
+  const { dataDirectory, runInside: runInside, kubelab, readClusterConfig: readClusterConfig } = machine;
   const firstStart = await kubelab('up', ...upFlags);
   t.match(firstStart.stderr, /^note: not available here: host access to pod IPs.* doctor' for details/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses .*\n.*net\.ipv4\.ip_forward=1/m);
@@ -100,10 +100,10 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
 
 privilegedTest("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => {
   const machine = await createMachine(t, 'setpriv', '--bounding-set', '-sys_admin');
-  const { dataDirectory, kubelab, stored } = machine;
+  const { dataDirectory, kubelab, readClusterConfig } = machine;
   t.match((await kubelab('up', ...upFlags)).stderr, /^note: not available here: host access to pod IPs/m);
   t.match((await kubelab('doctor')).stdout, /^no {2}pod addresses [\s\S]*SYS_ADMIN/m);
-  t.match(stored(), { runtime: 'namespace', placement: 'user-namespace' });
+  t.match(readClusterConfig(), { runtime: 'namespace', placement: 'user-namespace' });
   t.match(await runExample(machine), 'echo-');
   await until('status says ready', async () => (await kubelab('status')).code === 0, { timeoutMs });
   for (const command of ['images', 'kill node-1 --whole-node --no-wait', 'down --wipe'])
@@ -112,7 +112,7 @@ privilegedTest("without SYS_ADMIN, root's cluster runs in a user namespace", asy
 });
 
 privilegedTest('a runtime that fails is skipped, and doctor prints the reason', async (t) => {
-  const { directory, runInside, kubelab, stored } = await createMachine(t);
+  const { directory, runInside, kubelab, readClusterConfig } = await createMachine(t);
   const bin = join(directory, 'bin');
   mkdirSync(bin);
   writeFileSync(join(bin, 'crun'), '#!/bin/sh\necho "this crun is broken" >&2\nexit 1\n', { mode: 0o755 });
@@ -120,10 +120,10 @@ privilegedTest('a runtime that fails is skipped, and doctor prints the reason', 
   const crunStart = await kubelab('up', ...upFlags, '--oci-runtime', 'crun');
   t.match(crunStart.stderr, /^kubelab: --runtime namespace needs .* crun failed \(.*this crun is broken.*\n$/);
   t.equal(crunStart.code, 1);
-  const started = await kubelab('up', ...upFlags);
-  t.match(started.stderr, /^note: not available here: .*the crun runtime/m);
+  const defaultStart = await kubelab('up', ...upFlags);
+  t.match(defaultStart.stderr, /^note: not available here: .*the crun runtime/m);
   t.match((await kubelab('doctor')).stdout, /crun failed \(.*this crun is broken/);
-  t.match(stored(), { ociRuntime: /^(runc|built-in)$/ });
+  t.match(readClusterConfig(), { ociRuntime: /^(runc|built-in)$/ });
 });
 
 privilegedTest('doctor works without mounted cgroups, and leaves no file', async (t) => {

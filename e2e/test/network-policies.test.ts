@@ -1,6 +1,6 @@
 import t from 'tap';
-import { testCluster, unreplicated } from '../src/cluster.js';
-import { writeClusterIpEcho, untilPods, waitTimeoutMs } from '../src/echo.js';
+import { testCluster, unreplicatedConfig } from '../src/cluster.js';
+import { writeClusterIpEcho, untilPodsReady, waitTimeoutMs } from '../src/echo.js';
 import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
 
@@ -12,7 +12,7 @@ import { until } from '../src/run.js';
 const cluster = testCluster({
   port: 16_843,
   nodes: 1,
-  config: { ...unreplicated, without: ['cloud-controller-manager', 'dashboard'] },
+  config: { ...unreplicatedConfig, without: ['cloud-controller-manager', 'dashboard'] },
 });
 
 t.teardown(() => cluster.remove());
@@ -41,7 +41,7 @@ t.test('a policy decides which pods reach a Service, and `kubelab why` names the
   await cluster.up();
   const kubectl = cluster.kubectl();
   await kubectl('apply', '-f', writeClusterIpEcho(cluster.dataDirectory));
-  await untilPods(kubectl, 3);
+  await untilPodsReady(kubectl, 3);
   const apply = async (object: object) => {
     await kubectl.applyText(JSON.stringify(object));
   };

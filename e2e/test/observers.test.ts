@@ -3,7 +3,7 @@ import t from 'tap';
 import { retryOnTimeout } from '../src/observers.js';
 import type { Result } from '../src/run.js';
 
-const [busyMessage = '', unresponsive = '', downMessage = ''] = (['busy', 'unresponsive', 'down'] as const).flatMap(
+const [busyMessage = '', unresponsiveMessage = '', downMessage = ''] = (['busy', 'unresponsive', 'down'] as const).flatMap(
   (reason) => describeMissing([{ name: 'history-0', reason }]),
 );
 
@@ -19,7 +19,7 @@ async function countAttempts(commandLine: string, firstResult: Partial<Result>):
 
 t.test('only a read-only command that reports a timeout is repeated', async (t) => {
   t.equal(await countAttempts('incidents', { stderr: busyMessage }), 2);
-  t.equal(await countAttempts('why web', { stdout: unresponsive }), 2);
+  t.equal(await countAttempts('why web', { stdout: unresponsiveMessage }), 2);
   t.equal(await countAttempts('incidents', { stderr: downMessage }), 1);
   t.equal(await countAttempts('logs', { stdout: busyMessage }), 1);
   for (const commandLine of ['kill leader', 'trace apply -f web.yaml', 'trace --bodies'])

@@ -164,7 +164,7 @@ const manifest = JSON.stringify({
   ],
 });
 
-const up = () =>
+const startCluster = () =>
   kubelab(
     'up',
     '--detach',
@@ -189,10 +189,10 @@ t.test('an ordinary user can run real containers', async (t) => {
   // Install a copy of the package, because `testUser` may not be able to read the checkout.
   await packKubelab(join(directory, 'kubelab.tgz'));
   await mustRun('tar', ['-xzf', 'kubelab.tgz'], { cwd: directory });
-  const started = await up();
-  if (/--runtime namespace needs|--ip-families ipv4,ipv6 needs|EACCES/.test(started.stderr))
-    return void t.pass(t.name, { skip: `needs namespaces without root: ${started.stderr.trim()}` });
-  t.equal(started.code, 0, started.stderr);
+  const startResult = await startCluster();
+  if (/--runtime namespace needs|--ip-families ipv4,ipv6 needs|EACCES/.test(startResult.stderr))
+    return void t.pass(t.name, { skip: `needs namespaces without root: ${startResult.stderr.trim()}` });
+  t.equal(startResult.code, 0, startResult.stderr);
   const kubectlPath = findKubectls().at(-1);
   assert.ok(kubectlPath !== undefined, 'kubectl is installed');
   const kubectl = createKubectl(kubectlPath, { kubeconfig: join(dataDirectory, 'kubeconfig'), cacheDirectory: directory });
@@ -202,7 +202,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   const response = await until('the NodePort answers', () => curl(`http://127.0.0.1:${nodePort}/`), {
     timeoutMs,
   });
-  const hasSingleUid = started.stderr.includes('images that switch users');
+  const hasSingleUid = startResult.stderr.includes('images that switch users');
   t.equal(response.body, hasSingleUid ? 'user 0' : 'user 33', 'the server responds as the expected user');
   const loadBalancerIp = await kubectl('get', 'service/web', '-o', 'jsonpath={.status.loadBalancer.ingress[0].ip}');
   for (const [host, port] of [
@@ -242,7 +242,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   const getLimitsCondition = () =>
     kubectl('get', 'nodes', '-o', 'jsonpath={..conditions[?(@.type=="ResourceLimits")].status}');
   const hasCgroup = isRoot && (await delegateCgroup());
-  const restartResult = await up();
+  const restartResult = await startCluster();
   t.equal(restartResult.code, 0, 'the cluster starts again with its data');
   if (hasCgroup) {
     t.notMatch(restartResult.stderr, 'CPU limits');

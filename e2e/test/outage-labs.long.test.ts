@@ -35,5 +35,5 @@ for (const name of outageLabs)
       }
       return { output, code: undefined };
     };
-    await stepThroughLab(t, { read: readUntilPrompt, pressEnter: () => labProcess.stdin.write('\n') }, shell.type);
+    await stepThroughLab(t, { read: readUntilPrompt, pressEnter: () => labProcess.stdin.write('\n') }, shell.runLine);
   });

@@ -15,7 +15,7 @@ const kubectl = cluster.kubectl();
 const waitOptions = { timeoutMs: 90_000 };
 const componentKinds = ['scheduler', 'controller-manager'];
 const builtInInstances = componentKinds.flatMap((kind) => [`${kind}-0`, `${kind}-1`]);
-const upstream = componentKinds.map((kind) => `${kind}-2`);
+const upstreamInstances = componentKinds.map((kind) => `${kind}-2`);
 const examplePath = (name: string) => join(root, 'examples/own', name);
 
 t.setTimeout(600_000);
@@ -31,14 +31,14 @@ const survivingPodUids = () => kubectl('get', 'pods', '-l', 'kept', '-o', 'jsonp
 const untilActive = (kind: string, namePattern: RegExp) =>
   until(
     `${namePattern} is active`,
-    async () => namePattern.test((await cluster.withRole(kind, 'active')).name),
+    async () => namePattern.test((await cluster.waitForRole(kind, 'active')).name),
     waitOptions,
   );
 const waitForRollout = (name: string) => kubectl('rollout', 'status', `deployment/${name}`, '--timeout=50s');
 const childPidsOf = async (name: string) =>
   (await mustRun('pgrep', ['-P', String(await pidOf(name))])).trim().split('\n');
 /** The state in /proc: `T` is stopped, and `Z` has exited. */
-const stateOf = (pid: string) =>
+const processStateOf = (pid: string) =>
   existsSync(`/proc/${pid}`) ? /\) (\w)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8'))?.[1] : 'Z';
 
 /** A workload whose pods must survive the switch between controller-managers. */
@@ -53,7 +53,7 @@ spec:
 `;
 let podUidsBefore = '';
 
-const workload = (name: string) => `apiVersion: v1
+const deploymentWithPvc = (name: string) => `apiVersion: v1
 kind: PersistentVolumeClaim
 metadata: { name: ${name} }
 spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 1Mi } } }
@@ -128,7 +128,7 @@ t.test('the example scheduler and controller work without a Lease', async (t) =>
 
 t.test('the replacement components roll out a Deployment with a local volume, in one trace', async (t) => {
   const manifestPath = join(cluster.dataDirectory, 'web.yaml');
-  writeFileSync(manifestPath, workload('web'));
+  writeFileSync(manifestPath, deploymentWithPvc('web'));
   const spans: SpanRecord[] = JSON.parse(
     await cluster.kubelab('trace', 'apply', '-f', manifestPath, '-o', 'json'),
   );
@@ -151,23 +151,23 @@ t.test('the replacement components roll out a Deployment with a local volume, in
   await kubectl('set', 'env', 'deployment/web', 'ROUND=2');
   await waitForRollout('web');
   await kubectl('delete', '-f', manifestPath, '--wait=false');
-  const volumes = async () => (await kubectl.json('get', 'persistentvolumes')).items().length;
-  await until('the volume is deleted', async () => (await volumes()) === 0, waitOptions);
+  const countVolumes = async () => (await kubectl.json('get', 'persistentvolumes')).items().length;
+  await until('the volume is deleted', async () => (await countVolumes()) === 0, waitOptions);
   t.equal(await survivingPodUids(), podUidsBefore, 'the takeover has replaced no pod');
 });
 
 t.test('`pause` stops a custom program, which exits when its wrapper process is killed', async (t) => {
   const childPids = await childPidsOf('scheduler-3');
   await cluster.kubelab('pause', 'scheduler-3');
-  t.match(childPids.map(stateOf).sort(), ['S', 'T'], 'the program is stopped, the watchdog is not');
+  t.match(childPids.map(processStateOf).sort(), ['S', 'T'], 'the program is stopped, the watchdog is not');
   process.kill(await pidOf('scheduler-3'), 'SIGKILL');
-  await until('the children exit', async () => childPids.every((pid) => stateOf(pid) === 'Z'), waitOptions);
+  await until('the children exit', async () => childPids.every((pid) => processStateOf(pid) === 'Z'), waitOptions);
 });
 
 t.test('kubelab components take over again', async (t) => {
-  await runOnEach(upstream, 'kill', '--no-wait');
+  await runOnEach(upstreamInstances, 'kill', '--no-wait');
   // Otherwise Kubernetes' programs would compete for the Leases after their restart.
-  await runOnEach(upstream, 'stop');
+  await runOnEach(upstreamInstances, 'stop');
   await Promise.all(componentKinds.map((kind) => untilActive(kind, /-[01]$/)));
   await kubectl('create', 'deployment', 'again', '--image=kubelab/echo');
   await waitForRollout('again');

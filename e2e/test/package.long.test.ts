@@ -11,7 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
-import { writeConfigFlags, root, unreplicated } from '../src/cluster.js';
+import { writeConfigFlags, root, unreplicatedConfig } from '../src/cluster.js';
 import { runNpm } from '../src/npm.js';
 import { packKubelab } from '../src/package.js';
 import { mustRun } from '../src/run.js';
@@ -30,11 +30,11 @@ console.log(cluster.kubeconfig.object.currentContext, new ClusterOptionError('x'
 await cluster.stop();
 `;
 
-async function installInNewProject(t: Test, name: string, source: string): Promise<string> {
+async function installInNewProject(t: Test, name: string, packageSpec: string): Promise<string> {
   const project = join(folder, name);
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n');
-  await runNpm(project, 'install', '--no-audit', '--no-fund', '--allow-git=root', source);
+  await runNpm(project, 'install', '--no-audit', '--no-fund', '--allow-git=root', packageSpec);
   const packages = readdirSync(join(project, 'node_modules')).filter((entry) => !entry.startsWith('.'));
   t.strictSame(packages, ['kubelab'], 'the package has no dependencies');
   return project;
@@ -44,9 +44,9 @@ async function checkInstallation(t: Test, project: string): Promise<void> {
   // TypeScript is not part of the package. Users install it themselves.
   symlinkSync(join(root, 'node_modules/typescript'), join(project, 'node_modules/typescript'));
   writeFileSync(join(project, 'test.ts'), consumerSource);
-  const strict = ['--strict', '--module', 'nodenext', '--target', 'es2022', '--types', ''];
+  const compilerFlags = ['--strict', '--module', 'nodenext', '--target', 'es2022', '--types', ''];
   const compiler = join(project, 'node_modules/typescript/bin/tsc');
-  await mustRun(process.execPath, [compiler, ...strict, 'test.ts'], { cwd: project });
+  await mustRun(process.execPath, [compiler, ...compilerFlags, 'test.ts'], { cwd: project });
   const output = await mustRun(process.execPath, ['test.js'], { cwd: project });
   t.match(output, /^\S*typed\S* ClusterOptionError\n$/);
   const { version }: { version: string } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
@@ -63,7 +63,7 @@ t.test('the `npm pack` tarball contains the command, the library and its types',
     mustRun('npx', ['--no', '--', 'kubelab', ...args], { cwd: project, ...waitOptions });
   t.match(await kubelab('test', '--simulated-nodes', '1', '--', 'printenv', 'KUBECONFIG'), /kubeconfig\n$/);
   t.teardown(() => kubelab('down', '--wipe'));
-  const configArgs = writeConfigFlags(project, unreplicated);
+  const configArgs = writeConfigFlags(project, unreplicatedConfig);
   await untilSubnetIsFree(30_443);
   t.match(
     await kubelab('up', '--detach', '--port', '30443', '--runtime', 'process', ...configArgs),

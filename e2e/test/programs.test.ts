@@ -12,7 +12,7 @@ const runProgram = (program: string, ...args: readonly string[]) =>
 
 t.test('each program in dist prints a usage line with its own name', async (t) => {
   // These files have no --help: the library, and programs that only Docker, components or scripts start.
-  const withoutHelp = [
+  const programsWithoutHelp = [
     'end-pod.mjs',
     'envtest-apiserver.mjs',
     'envtest-etcd.mjs',
@@ -23,7 +23,7 @@ t.test('each program in dist prints a usage line with its own name', async (t) =
     'sleep.mjs',
   ];
   const programs = readdirSync(join(root, 'dist')).filter(
-    (file) => file.endsWith('.mjs') && !withoutHelp.includes(file),
+    (file) => file.endsWith('.mjs') && !programsWithoutHelp.includes(file),
   );
   t.ok(programs.includes('apiserver.mjs') && programs.includes('etcd-raft.mjs'));
   for (const program of programs) {
@@ -35,8 +35,8 @@ t.test('each program in dist prints a usage line with its own name', async (t) =
 
 t.test('stack traces of a bundled program point to the TypeScript sources', async (t) => {
   const commonFlags = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'debug'];
-  const tls = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
-  const { status, stderr } = runProgram('endpoint.mjs', ...commonFlags, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3');
+  const tlsFlags = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
+  const { status, stderr } = runProgram('endpoint.mjs', ...commonFlags, ...tlsFlags, '--forward', '127.0.0.1:2=127.0.0.1:3');
   t.equal(status, 1);
   t.match(stderr, /cannot start: .*\/nowhere/);
   t.match(stderr, `${join(root, 'packages/pki/src/load.ts')}:`);
@@ -54,17 +54,17 @@ t.test(
         filter: (path) => !path.includes('.cache'),
       });
     // V8 accepts cached code only if its version tag matches, and the tag depends on V8's flags.
-    const tag = "process.on('exit', () => console.log(require('node:v8').cachedDataVersionTag()));";
-    writeFileSync(join(folder, 'tag.cjs'), tag);
+    const printTagScript = "process.on('exit', () => console.log(require('node:v8').cachedDataVersionTag()));";
+    writeFileSync(join(folder, 'tag.cjs'), printTagScript);
     const cacheTagAtExit = (...args: readonly string[]) =>
       spawnSync(process.execPath, ['--require', './tag.cjs', ...args], { cwd: folder, encoding: 'utf8' })
         .stdout;
     const commonFlags = ['--name', 'x', '--listen', '127.0.0.1:1', '--log-level', 'silent'];
-    const tls = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
-    const endpointArgs = ['dist/endpoint.mjs', ...commonFlags, ...tls, '--forward', '127.0.0.1:2=127.0.0.1:3'];
-    const withoutFlags = cacheTagAtExit('--eval', '');
-    t.match(withoutFlags, /^\d+\n$/);
-    t.equal(cacheTagAtExit('--max-semi-space-size=1', ...endpointArgs), withoutFlags);
+    const tlsFlags = ['ca-file', 'cert-file', 'key-file'].flatMap((flag) => [`--${flag}`, '/nowhere']);
+    const endpointArgs = ['dist/endpoint.mjs', ...commonFlags, ...tlsFlags, '--forward', '127.0.0.1:2=127.0.0.1:3'];
+    const defaultTag = cacheTagAtExit('--eval', '');
+    t.match(defaultTag, /^\d+\n$/);
+    t.equal(cacheTagAtExit('--max-semi-space-size=1', ...endpointArgs), defaultTag);
     t.ok(readdirSync(join(folder, 'dist/endpoint')).some((name) => name.endsWith('.cache')));
   },
 );
@@ -85,9 +85,9 @@ t.test(
     });
     const startWithHeapFlag = () => runNode('--heap-growing-percent=50', 'main.js', '2500');
     const firstRun = startWithHeapFlag();
-    const withoutFlags = runNode('main.js', '0');
-    t.not(firstRun.tag, withoutFlags.tag, 'the flag is in effect after the start');
-    t.equal(withoutFlags.cacheFile, firstRun.cacheFile, 'the cache file is reused, not replaced');
+    const runWithoutFlags = runNode('main.js', '0');
+    t.not(firstRun.tag, runWithoutFlags.tag, 'the flag is in effect after the start');
+    t.equal(runWithoutFlags.cacheFile, firstRun.cacheFile, 'the cache file is reused, not replaced');
     t.equal(startWithHeapFlag().cacheFile, firstRun.cacheFile);
   },
 );

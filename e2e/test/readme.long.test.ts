@@ -5,8 +5,8 @@ import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { mustRun, run } from '../src/run.js';
-import { takeSteps } from '../src/take-steps.js';
-import { npmStartSteps, tour } from '../src/tours.js';
+import { runSteps } from '../src/take-steps.js';
+import { npmStartSteps, tourSteps } from '../src/tours.js';
 import { reserveEchoPort, untilSubnetIsFree } from '../src/turns.js';
 
 /** A copy of the checkout, because the commands use its `.kubelab` folder and the default ports. */
@@ -31,7 +31,7 @@ t.test("the README's Node.js quick start and the tour work as written", async (t
   await reserveEchoPort();
   await untilSubnetIsFree(6443);
   // A shortened test run stops after the first kill, because the Docker Compose test covers the whole tour.
-  const briefStepCount = tour.findIndex(({ command }) => command.endsWith('kill leader')) + 1;
-  const steps = isBrief ? tour.slice(0, briefStepCount) : tour;
-  await takeSteps(t, [...npmStartSteps, ...steps], { cwd: checkoutCopy, env });
+  const briefStepCount = tourSteps.findIndex(({ command }) => command.endsWith('kill leader')) + 1;
+  const steps = isBrief ? tourSteps.slice(0, briefStepCount) : tourSteps;
+  await runSteps(t, [...npmStartSteps, ...steps], { cwd: checkoutCopy, env });
 });

@@ -64,15 +64,15 @@ t.test('the default roles and bindings are those of Kubernetes, except kubelab:*
   for (const [name, objects] of Object.entries<readonly KubeObject[]>(kubelabDefaults)) {
     const kind = findKind({ group: 'rbac.authorization.k8s.io', version: 'v1', kind: name });
     if (kind === undefined) throw new Error(`no kind ${name}`);
-    const upstreamFacts = new Set((await controlPlane.client.for(kind).list()).items.flatMap(flattenRbac));
+    const upstreamLines = new Set((await controlPlane.client.for(kind).list()).items.flatMap(flattenRbac));
     const kubelabLines = new Set(
       objects.filter(({ metadata }) => !metadata.name.startsWith('kubelab:')).flatMap(flattenRbac),
     );
     const missingFrom = (presentLines: Set<string>, expectedLines: Set<string>) =>
       [...expectedLines].filter((line) => !presentLines.has(line));
-    t.ok(upstreamFacts.size > 0);
+    t.ok(upstreamLines.size > 0);
     t.strictSame(
-      { missing: missingFrom(kubelabLines, upstreamFacts), extra: missingFrom(upstreamFacts, kubelabLines) },
+      { missing: missingFrom(kubelabLines, upstreamLines), extra: missingFrom(upstreamLines, kubelabLines) },
       { missing: [], extra: [] },
       name,
     );
@@ -109,7 +109,7 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
       controlPlane.kubeconfig(`system:kube-${kind}`),
       ...flags,
     ]);
-  const scheduler = startComponent('scheduler');
+  const schedulerLog = startComponent('scheduler');
   const controllerLog = startComponent('controller-manager', '--node-monitor-grace-period-ms=600000');
   const allocatable = { cpu: '2', memory: '2Gi', pods: '20' };
   const status = { allocatable, capacity: allocatable, conditions: [{ type: 'Ready', status: 'True' }] };
@@ -140,5 +140,5 @@ t.test("kubelab's scheduler and controllers roll out a Deployment over HTTPS", a
   t.match(await kubectl('get', 'configmap', 'kube-root-ca.crt', '-o', 'yaml'), /BEGIN CERTIFICATE/);
   t.match(await kubectl('get', 'clusterrole', 'view', '-o', 'yaml'), /- deployments/, 'roles are aggregated');
   t.match(controllerLog(), /horizontalpodautoscalers.*does not serve this kind/);
-  t.notMatch(scheduler() + controllerLog(), /forbidden|"level":(50|"error")/);
+  t.notMatch(schedulerLog() + controllerLog(), /forbidden|"level":(50|"error")/);
 });

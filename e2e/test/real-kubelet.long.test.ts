@@ -6,14 +6,14 @@ import { fileURLToPath } from 'node:url';
 import { unmetRequirements } from '@kubelab/kubelet';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { testCluster, unreplicated } from '../src/cluster.js';
+import { testCluster, unreplicatedConfig } from '../src/cluster.js';
 import { fetchFromCondaForge } from '../src/foreign-clients.js';
 import {
   missingNodePrerequisites,
   nodeImage,
   type RealNode,
   startRealNode,
-  writeBusybox,
+  writeBusyboxImage,
 } from '../src/real-node.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
 
@@ -47,7 +47,7 @@ const renewalScript = `
   metadata: {name: renewal}
   spec: {request: $request, signerName: kubernetes.io/kube-apiserver-client-kubelet, usages: [digital signature, client auth]}
 END`;
-const cluster = testCluster({ port: 12_443, nodes: 1, config: unreplicated });
+const cluster = testCluster({ port: 12_443, nodes: 1, config: unreplicatedConfig });
 const kubectl = cluster.kubectl(join(binFolders[0], 'kubectl'));
 const execInPod = (pod: string, line: string) => kubectl('exec', pod, '--', 'sh', '-c', line);
 const readField = (object: string, path: string) => kubectl('get', object, '-o', `jsonpath={${path}}`);
@@ -69,7 +69,7 @@ async function connectToHost(node: RealNode): Promise<void> {
 }
 
 /** Starts a pod that serves its name at port 8080, behind a Service of that name. */
-async function serve(name: string, nodeName: string): Promise<void> {
+async function startWebPod(name: string, nodeName: string): Promise<void> {
   const script = `mkdir /www; echo ${name} >/www/index.html; httpd -p 8080 -h /www; echo started; cat`;
   const container = { name: 'main', image: nodeImage, command: ['sh', '-c', script], stdin: true };
   const nodeSelector = { 'kubernetes.io/hostname': nodeName };
@@ -98,7 +98,7 @@ t.teardown(async () => {
 t.test('kubeadm joins with the printed commands', async (t) => {
   await connectToHost(node);
   await cluster.up('--runtime', 'namespace', '--advertise-address', machineIp);
-  await writeBusybox(join(cluster.dataDirectory, 'busybox'));
+  await writeBusyboxImage(join(cluster.dataDirectory, 'busybox'));
   await cluster.kubelab('image', 'load', join(cluster.dataDirectory, 'busybox'));
   t.equal(
     await anonymousStatus('kube-public/configmaps/cluster-info'),
@@ -114,7 +114,7 @@ t.test('kubeadm joins with the printed commands', async (t) => {
   t.match(await node.shell(`${joinSteps.join} --ignore-preflight-errors SystemVerification`), 'has joined');
   // kube-proxy must not change the conntrack limit, which is global to the machine.
   node.startDaemon('kube-proxy', `exec ${joinSteps.kubeProxy} --conntrack-max-per-core 0`);
-  await Promise.all([serve('real', 'real-1'), serve('own', 'node-1')]);
+  await Promise.all([startWebPod('real', 'real-1'), startWebPod('own', 'node-1')]);
   await until(
     'both pods are ready',
     () => kubectl('wait', '--for=condition=Ready', 'pod/real', 'pod/own'),
@@ -129,10 +129,10 @@ t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', as
   await node.shell(`sed s/127.0.0.1/${machineIp}/ ${cluster.kubeconfig} >/run/admin.conf`);
   const [tokenId] = (await kubeadmToken('create')).split('.');
   t.match(await kubeadmToken('list'), new RegExp(`^(?=[^]*${tokenId}\\.)(?=[^]*made by kubelab join-command)`));
-  const signatures = () => kubectl('get', '-n', 'kube-public', 'configmap', 'cluster-info', '-o', 'yaml');
+  const getClusterInfo = () => kubectl('get', '-n', 'kube-public', 'configmap', 'cluster-info', '-o', 'yaml');
   await until(
     'the map is signed',
-    async () => (await signatures()).includes(`jws-kubeconfig-${tokenId}`),
+    async () => (await getClusterInfo()).includes(`jws-kubeconfig-${tokenId}`),
     waitOptions,
   );
 

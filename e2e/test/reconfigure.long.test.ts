@@ -4,8 +4,8 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { writeClusterIpEcho, untilPods } from '../src/echo.js';
-import { listNames, writeLoad } from '../src/load.js';
+import { writeClusterIpEcho, untilPodsReady } from '../src/echo.js';
+import { listNames, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 
 const cluster = testCluster({ port: 29_043 });
@@ -43,9 +43,9 @@ t.test(
   async (t) => {
     await cluster.up('--without', 'dashboard,dns');
     await kubectl('apply', '-f', writeClusterIpEcho(cluster.dataDirectory));
-    await untilPods(kubectl, 3);
+    await untilPodsReady(kubectl, 3);
     await cluster.kubelab('verdict', 'start');
-    const writes = writeLoad(async (name) => void (await kubectl('create', 'configmap', name)), 'write', 200);
+    const writes = startWriteLoad(async (name) => void (await kubectl('create', 'configmap', name)), 'write', 200);
     t.teardown(() => writes.stop());
     const smallNodeFlags = ['--cpu', '500m', '--zone', 'b', '--label', 'node-role.kubernetes.io/edge='];
     for (const args of [
@@ -63,15 +63,15 @@ t.test(
       'node-role.kubernetes.io/edge': '',
     });
 
-    const leader = (await cluster.withRole('etcd-raft', 'leader')).name;
+    const leader = (await cluster.waitForRole('etcd-raft', 'leader')).name;
     const removedMembers = [leader, leader === 'etcd-raft-0' ? 'etcd-raft-1' : 'etcd-raft-0'];
     for (const name of [...removedMembers, 'node-1']) await cluster.kubelab('remove', name);
-    await untilPods(kubectl, 3);
+    await untilPodsReady(kubectl, 3);
     await cluster.kubelab('remove', 'node-2');
     const members = await listComponentNames('etcd-raft');
     t.strictSame([members.length, members.filter((name) => removedMembers.includes(name))], [3, []]);
     t.strictSame([...(await listNames(kubectl, 'nodes'))], ['node-3', 'node-4']);
-    await untilPods(kubectl, 3);
+    await untilPodsReady(kubectl, 3);
     t.equal(await finishVerdict(), 'clean');
 
     acknowledgedWrites = writes.attempts.filter(({ ok }) => ok).map(({ what }) => what);
@@ -92,9 +92,9 @@ t.test(
     t.match((await cluster.kubelabResult('replace', `${lostMembers[0]}`)).stderr, /kubelab .*restore FILE/);
     await cluster.kubelab('restore', dataPathOf('backup.tar'), '--yes');
     await cluster.untilReady();
-    const stored = await listNames(kubectl, 'configmaps');
+    const storedNames = await listNames(kubectl, 'configmaps');
     t.strictSame(
-      acknowledgedWrites.filter((name) => !stored.has(name)),
+      acknowledgedWrites.filter((name) => !storedNames.has(name)),
       [],
     );
     await cluster.kubelab('verdict', 'start');
@@ -118,12 +118,12 @@ t.test(
     );
     await kubectl('delete', 'pod', 'alone', '--now');
     await kubectl('create', 'poddisruptionbudget', 'echo', '--selector=app=echo', '--min-available=3');
-    const node = (await untilPods(kubectl, 3))[0]?.node ?? '';
+    const node = (await untilPodsReady(kubectl, 3))[0]?.node ?? '';
     await cluster.kubelab('remove', node, '--no-wait');
-    const status = async () => (await cluster.kubelabResult('status')).stdout;
+    const getStatusOutput = async () => (await cluster.kubelabResult('status')).stdout;
     await until(
       'the disruption budget blocks the drain',
-      async () => /is leaving.*disruption budget/.test(await status()),
+      async () => /is leaving.*disruption budget/.test(await getStatusOutput()),
       waitOptions,
     );
 
@@ -135,7 +135,7 @@ t.test(
     await kubectl('delete', 'poddisruptionbudget', 'echo');
     await until(
       'no change is left',
-      async () => !/ is (leaving|joining|being)/.test(await status()),
+      async () => !/ is (leaving|joining|being)/.test(await getStatusOutput()),
       waitOptions,
     );
     t.strictSame([...(await listNames(kubectl, 'nodes'))], [node === 'node-3' ? 'node-4' : 'node-3']);

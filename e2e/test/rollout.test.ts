@@ -2,7 +2,7 @@ import t from 'tap';
 import { embeddedCluster } from '../src/embedded-cluster.js';
 import { detectClusterIpHttpPort } from '../src/low-ports.js';
 import { until } from '../src/run.js';
-import { expectNoFailures, type ServiceLoad, serviceLoad } from '../src/service-load.js';
+import { expectNoFailures, type ServiceLoad, startServiceLoad } from '../src/service-load.js';
 
 /** A rollout of a Deployment with 8 replicas must not make any request to its Service fail. */
 const cluster = embeddedCluster({ nodes: 2 });
@@ -50,7 +50,7 @@ t.test('eight replicas come up and respond at both addresses', async (t) => {
   t.equal((await kubectl.json('get', 'deployment', 'web')).at('status.readyReplicas'), 8);
   const clusterIp = await kubectl('get', 'service', 'web', '-o=jsonpath={.spec.clusterIP}');
   const urls = [`http://127.0.0.1:${nodePort}/`, `http://${clusterIp}:${await detectClusterIpHttpPort()}/`];
-  load = serviceLoad(urls, { clients: 2, pauseMs: 30 });
+  load = startServiceLoad(urls, { clients: 2, pauseMs: 30 });
 });
 
 t.test('no request fails during a rolling update and its rollback', async (t) => {

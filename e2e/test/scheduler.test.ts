@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import t from 'tap';
-import { testCluster, unreplicated } from '../src/cluster.js';
+import { testCluster, unreplicatedConfig } from '../src/cluster.js';
 import { kubeJson } from '../src/kubectl.js';
 import { until } from '../src/run.js';
 
@@ -12,7 +12,7 @@ import { until } from '../src/run.js';
 const cluster = testCluster({
   port: 18_443,
   nodes: 2,
-  config: { ...unreplicated, schedulers: 2, without: ['cloud-controller-manager', 'dashboard'] },
+  config: { ...unreplicatedConfig, schedulers: 2, without: ['cloud-controller-manager', 'dashboard'] },
 });
 const waitOptions = { timeoutMs: 60_000 };
 
@@ -89,7 +89,7 @@ t.test('pending pods are explained, and scheduling survives a failover', { timeo
   writeFileSync(manifestPath, podManifest('question', { tolerations: [{ operator: 'Exists' }] }));
   t.match(await cluster.kubelab('why', '-f', manifestPath), /would be scheduled to node-[12]/);
   t.notOk((await kubectl('get', 'pods')).includes('question'), '`kubelab why -f` creates no pod');
-  await cluster.kubelab('kill', (await cluster.withRole('scheduler', 'active')).name);
+  await cluster.kubelab('kill', (await cluster.waitForRole('scheduler', 'active')).name);
   await kubectl('uncordon', 'node-1');
   await until('the pod is on node-1', async () => (await nodeOf('waiting')) === 'node-1', waitOptions);
   t.match(
@@ -114,9 +114,9 @@ t.test('a high-priority pod preempts a low-priority pod', { timeout: 120_000 }, 
   await apply(podManifest('high', { priorityClassName: 'system-cluster-critical' }, largeCpuRequest));
   const nodeName = await until('the high-priority pod is scheduled', async () => nodeOf('high'), waitOptions);
   const lowPriorityPods = await kubectl.json('get', 'pods', '-l', 'app in (low-1,low-2)');
-  const staying = lowPriorityPods.items().filter((pod) => pod.at('metadata.deletionTimestamp') === undefined);
-  t.equal(staying.length, 1, 'one low-priority pod is preempted');
-  t.not(staying[0]?.at('spec.nodeName'), nodeName);
+  const remainingPods = lowPriorityPods.items().filter((pod) => pod.at('metadata.deletionTimestamp') === undefined);
+  t.equal(remainingPods.length, 1, 'one low-priority pod is preempted');
+  t.not(remainingPods[0]?.at('spec.nodeName'), nodeName);
   t.match(
     await kubectl('get', 'events', '--field-selector', 'reason=Preempted'),
     /Preempted by pod [-0-9a-f]+ on node node-[12]/,

@@ -48,7 +48,7 @@ spec:
   ports: [{ name: http, port: 80, targetPort: 8080 }]
 `;
 
-const versions = () =>
+const listKubectls = () =>
   kubectlsToTest().map((path) => ({ name: path.split('/').at(-1) ?? path, kubectl: cluster.kubectl(path) }));
 const mainContainerArgs = ['box', '-c', 'main'];
 
@@ -84,15 +84,15 @@ t.test('the cluster starts and runs a pod with two containers', async (t) => {
 
 t.test('exec: output, errors, input, exit code', async (t) => {
   const largeInput = randomBytes(2 ** 20).toString('base64');
-  const sum = createHash('sha256').update(largeInput).digest('hex');
-  for (const { name, kubectl } of versions()) {
+  const inputHash = createHash('sha256').update(largeInput).digest('hex');
+  for (const { name, kubectl } of listKubectls()) {
     const script = 'echo "$COLOUR"; echo bad >&2; exit 7';
     const result = await kubectl.result(['exec', ...mainContainerArgs, '--', 'sh', '-c', script]);
     t.equal(result.code, 7, `${name}: exit code`);
     t.equal(result.stdout, 'green\n');
     t.equal(result.stderr, 'bad\ncommand terminated with exit code 7\n');
     const hashResult = await kubectl.result(['exec', '-i', ...mainContainerArgs, '--', 'sha256sum'], largeInput);
-    t.match(hashResult.stdout, sum, `${name}: all input and its EOF arrive`);
+    t.match(hashResult.stdout, inputHash, `${name}: all input and its EOF arrive`);
     const catResult = await kubectl.result(['exec', '-i', ...mainContainerArgs, '--', 'cat'], largeInput);
     t.equal(catResult.stdout, largeInput, `${name}: all of the output`);
     const devFileResult = await kubectl.result(
@@ -110,7 +110,7 @@ t.test('exec: output, errors, input, exit code', async (t) => {
 });
 
 t.test('exec -it: the terminal has the size of the local one', async (t) => {
-  for (const { name, kubectl } of versions()) {
+  for (const { name, kubectl } of listKubectls()) {
     const args = [
       'exec',
       '-it',
@@ -127,7 +127,7 @@ t.test('exec -it: the terminal has the size of the local one', async (t) => {
 });
 
 t.test('attach: shows new output', async (t) => {
-  for (const { name, kubectl } of versions()) {
+  for (const { name, kubectl } of listKubectls()) {
     const attachCommand = kubectl.background('attach', 'box', '-c', 'side');
     await until(
       `${name} prints three ticks`,
@@ -140,7 +140,7 @@ t.test('attach: shows new output', async (t) => {
 });
 
 t.test('run -i and run -it: input for a container, and its exit code', async (t) => {
-  for (const { name, kubectl } of versions()) {
+  for (const { name, kubectl } of listKubectls()) {
     const runArgs = ['run', 'asked', '--rm', '--restart=Never', '--image=busybox'];
     const runResult = await kubectl.result(
       [...runArgs, '-i', '--', '-c', 'read a; echo "got $a"; exit 4'],
@@ -163,7 +163,7 @@ t.test('run -i and run -it: input for a container, and its exit code', async (t)
 t.test('cp: to and from a mounted directory', async (t) => {
   const skip = missingKubectl();
   if (skip !== undefined) return void t.pass(t.name, { skip });
-  for (const { name, kubectl } of versions()) {
+  for (const { name, kubectl } of listKubectls()) {
     const [sourcePath, copyPath] = [join(folder, `${name}.from`), join(folder, `${name}.back`)];
     const data = randomBytes(300_000);
     writeFileSync(sourcePath, data);
@@ -176,7 +176,7 @@ t.test('cp: to and from a mounted directory', async (t) => {
 t.test('port-forward: several connections at a time, and a port without a listener', async (t) => {
   const skip = missingKubectl();
   if (skip !== undefined) return void t.pass(t.name, { skip });
-  for (const { name, kubectl } of versions()) {
+  for (const { name, kubectl } of listKubectls()) {
     const portForward = kubectl.background('port-forward', 'pod/box', ':8080', ':9');
     const localPortByRemote = await until(
       `${name} listens`,
@@ -224,7 +224,7 @@ t.test('users who can only read pods cannot run commands in them', async (t) => 
   const ruleFlags = ['--verb=get', '--resource=pods', '--resource=pods/exec'];
   await kubectl('create', 'role', 'reader', ...ruleFlags);
   await kubectl('create', 'rolebinding', 'reader', '--role=reader', '--user=reader');
-  for (const { name, kubectl: client } of versions()) {
+  for (const { name, kubectl: client } of listKubectls()) {
     const refusedResult = await client.result(['exec', ...mainContainerArgs, '--as=reader', '--', 'id']);
     t.equal(refusedResult.code, 1, name);
     t.match(refusedResult.stderr, /cannot create resource "pods\/exec"/, name);

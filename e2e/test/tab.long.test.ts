@@ -2,7 +2,7 @@
 // the same state in Chromium and Firefox.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { callComponent, linkOf, advanceTime, shell, startRun } from '@kubelab/tab/testing';
+import { callComponent, linkOf, advanceTime, runShell, startRun } from '@kubelab/tab/testing';
 import type { Page } from 'playwright-core';
 import t from 'tap';
 import { launchChromium } from '../src/browser.js';
@@ -15,13 +15,13 @@ const firstViewBytesMax = 1_000_000;
  * A browser expression that reads the saved replay link of the simulated cluster. The link includes a hash of
  * the cluster's state.
  */
-const storedMoment = "JSON.parse(sessionStorage.getItem('kubelab-moment:/courses/autumn/'))?.moment";
+const readReplayLinkScript = "JSON.parse(sessionStorage.getItem('kubelab-moment:/courses/autumn/'))?.moment";
 // The Firefox test opens report.html, which embeds the site and reports the replay link in a request to this
 // server.
 const site = await serveSite({
   'report.html': `<iframe></iframe><script>
     document.querySelector('iframe').src = './' + location.hash;
-    setInterval(() => ${storedMoment} && fetch('reached?' + ${storedMoment}), 500);
+    setInterval(() => ${readReplayLinkScript} && fetch('reached?' + ${readReplayLinkScript}), 500);
   </script>`,
 });
 
@@ -41,7 +41,7 @@ async function recordRunInNodeJs(): Promise<string> {
     `kubectl logs $(kubectl get pods -o json | jq -r '.items[].metadata.name' | awk 'NR == 2')`,
   ];
   for (const line of commands) {
-    const { code, output } = await shell(simulation, line);
+    const { code, output } = await runShell(simulation, line);
     if (code !== 0) throw new Error(`${line}: ${output}`);
   }
   await callComponent(simulation, 'chaos-0', 'verdict.start');
@@ -53,7 +53,7 @@ async function recordRunInNodeJs(): Promise<string> {
 
 async function readReplayLink(page: Page): Promise<unknown> {
   await page.getByRole('button', { name: 'Resume', exact: true }).first().waitFor();
-  return page.evaluate(storedMoment);
+  return page.evaluate(readReplayLinkScript);
 }
 
 const replayLink = await recordRunInNodeJs();
@@ -95,16 +95,16 @@ t.test('Chromium', async (t) => {
   const rewoundLink = await readReplayLink(page);
   await page.getByText('deployment.apps/web created').waitFor();
   t.equal(await page.getByText('service/web exposed').count(), 0, 'a rewind forgets later commands');
-  const workersStarted = () => site.requests.filter(({ url }) => url.includes('/worker-')).length;
-  const workerStartsBefore = workersStarted();
+  const countWorkerStarts = () => site.requests.filter(({ url }) => url.includes('/worker-')).length;
+  const workerStartsBefore = countWorkerStarts();
   await page.reload();
   t.equal(await readReplayLink(page), rewoundLink, 'the cluster state survives a reload');
-  t.equal(workersStarted(), workerStartsBefore, 'the worker outlives the reload, so nothing is replayed');
+  t.equal(countWorkerStarts(), workerStartsBefore, 'the worker outlives the reload, so nothing is replayed');
   await page.getByText('deployment.apps/web created').waitFor();
 
   await page.evaluate(`location.hash = '#/?moment=${replayLink.slice(0, -20)}'`);
   await page.getByText('This link is damaged').waitFor();
-  t.equal(await page.evaluate(storedMoment), rewoundLink, 'an invalid link does not change the cluster state');
+  t.equal(await page.evaluate(readReplayLinkScript), rewoundLink, 'an invalid link does not change the cluster state');
   t.strictSame(problems, []);
   t.strictSame(
     site.requests.filter((request) => request.bytes === 0),

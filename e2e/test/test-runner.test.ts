@@ -44,25 +44,25 @@ const projectFiles = {
 
 t.test('a changed file selects the tests that depend on it', async (t) => {
   const root = t.testdir(projectFiles);
-  const select = (path: string) => testsForChange(new FileGraph(root, [path]), [path]);
-  const [addTest, samples] = ['add', 'samples'].map((name) => `packages/sums/test/${name}.test.ts`);
-  const [programTest, up] = ['services/shop/test/program.test.ts', 'e2e/test/up.test.ts'];
-  t.strictSame(select('packages/sums/src/add.ts'), {
+  const selectTests = (path: string) => testsForChange(new FileGraph(root, [path]), [path]);
+  const [addTest, samplesTest] = ['add', 'samples'].map((name) => `packages/sums/test/${name}.test.ts`);
+  const [programTest, clusterTest] = ['services/shop/test/program.test.ts', 'e2e/test/up.test.ts'];
+  t.strictSame(selectTests('packages/sums/src/add.ts'), {
     near: [addTest, programTest],
-    clusters: [up],
+    clusters: [clusterTest],
     long: ['services/shop/test/load.long.test.ts'],
     steps: ['check', 'test', 'long', 'swarm'],
   });
-  t.strictSame(select('packages/sums/src/types.ts').near, [], 'a type-only import selects no test');
-  t.strictSame(select('packages/sums/src/gone.ts').near, [samples], 'a deleted file');
-  t.strictSame(select('packages/sums/test/samples/new.txt').near, [samples], 'a file in a folder of samples');
+  t.strictSame(selectTests('packages/sums/src/types.ts').near, [], 'a type-only import selects no test');
+  t.strictSame(selectTests('packages/sums/src/gone.ts').near, [samplesTest], 'a deleted file');
+  t.strictSame(selectTests('packages/sums/test/samples/new.txt').near, [samplesTest], 'a file in a folder of samples');
   t.strictSame(
-    select('services/shop/table.json').near,
+    selectTests('services/shop/table.json').near,
     [programTest],
     "an unreferenced data file selects its package's tests",
   );
-  t.strictSame(select(up).near, [up], 'a changed cluster test selects itself');
-  t.strictSame(select('tsconfig.base.json').near, [up, addTest, samples, programTest], 'common settings');
+  t.strictSame(selectTests(clusterTest).near, [clusterTest], 'a changed cluster test selects itself');
+  t.strictSame(selectTests('tsconfig.base.json').near, [clusterTest, addTest, samplesTest, programTest], 'common settings');
 });
 
 t.test('changes include new files, and both names of a moved file', async (t) => {

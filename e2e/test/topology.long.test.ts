@@ -136,8 +136,8 @@ t.test('the dashboard shows the pod of a lost node being replaced', async (t) =>
   await open('#/');
   await kubectl('create', 'deployment', 'mover', '--image=busybox', '--replicas=0', '--', 'sleep', '10000');
   const tolerations = [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 0 }];
-  const shortToleration = { spec: { replicas: 1, template: { spec: { tolerations } } } };
-  await kubectl('patch', 'deployment', 'mover', '-p', JSON.stringify(shortToleration));
+  const fastEvictionPatch = { spec: { replicas: 1, template: { spec: { tolerations } } } };
+  await kubectl('patch', 'deployment', 'mover', '-p', JSON.stringify(fastEvictionPatch));
   const machines = page.locator('.machine');
   const podMachine = machines.filter({ has: page.locator('.pod-ready[aria-label^=mover-]') });
   const node = (await podMachine.getAttribute('data-machine')) ?? '';

@@ -127,9 +127,9 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
     await cluster.kubelab('trace', 'apply', '-f', writeManifest('calm', 1), '-o', 'json'),
   );
   checkConnected(t, spans);
-  const txn = spans.find(({ name }) => name === 'store txn');
+  const txnSpan = spans.find(({ name }) => name === 'store txn');
   const fsyncSpans = spans.filter(
-    (span) => span.name === 'raft append+fsync' && span.parentSpanId === txn?.spanId,
+    (span) => span.name === 'raft append+fsync' && span.parentSpanId === txnSpan?.spanId,
   );
   t.equal(new Set(fsyncSpans.map(({ instance }) => instance)).size, 3, 'each member reports its own fsync');
   const schedulingSpan = spans.find(({ name }) => name === 'scheduling cycle');
@@ -161,7 +161,7 @@ t.test('one apply results in one connected trace', { timeout: 120_000 }, async (
 t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async (t) => {
   await cluster.untilReady();
   const kubectl = cluster.kubectl();
-  const leader = await cluster.withRole('etcd-raft', 'leader');
+  const leader = await cluster.waitForRole('etcd-raft', 'leader');
   // Cordon all nodes until the leader is dead, so that the kill always happens before the pod starts.
   await kubectl('cordon', 'node-1', 'node-2');
   const pendingApply = cluster.kubelab(
@@ -194,7 +194,7 @@ t.test('messages are shown live; without a match, a hint lists the existing traf
     '--kind',
     'appendentries',
   );
-  const unmatched = cluster.kubelabInBackground(
+  const unmatchedTrace = cluster.kubelabInBackground(
     'trace',
     '--follow',
     '--from',
@@ -208,10 +208,10 @@ t.test('messages are shown live; without a match, a hint lists the existing traf
     timeoutMs: 60_000,
   });
   const hint = /no message matches yet; AppendEntries is sent here: etcd-raft > etcd-raft/;
-  await until('the hint', async () => hint.test(unmatched.output().stderr), { timeoutMs: 60_000 });
-  await Promise.all([matchingTrace.interrupt(), unmatched.interrupt()]);
+  await until('the hint', async () => hint.test(unmatchedTrace.output().stderr), { timeoutMs: 60_000 });
+  await Promise.all([matchingTrace.interrupt(), unmatchedTrace.interrupt()]);
   t.match(matchingTrace.output().stdout, /^[\d:.]{12} {2}etcd-raft-\d > etcd-raft-\d +AppendEntries/);
-  t.equal(unmatched.output().stdout, '');
+  t.equal(unmatchedTrace.output().stdout, '');
 });
 
 t.test('a captured message shows its response, and hides Secret values', (t) =>
@@ -220,10 +220,10 @@ t.test('a captured message shows its response, and hides Secret values', (t) =>
 
 t.test('no message shows a token or a key, not even during a backup', { timeout: 240_000 }, async (t) => {
   const kubectl = cluster.kubectl();
-  const tracing = cluster.kubelabInBackground('trace', '--bodies', '--all', '-o', 'json');
-  t.teardown(() => tracing.stop());
+  const traceCommand = cluster.kubelabInBackground('trace', '--bodies', '--all', '-o', 'json');
+  t.teardown(() => traceCommand.stop());
   const waitForOutput = (text: string) =>
-    until(text, async () => tracing.output().stdout.includes(text), { timeoutMs: 60_000 });
+    until(text, async () => traceCommand.output().stdout.includes(text), { timeoutMs: 60_000 });
   await waitForOutput('"writes":[{');
   const postRaw = async (path: string, object: object) =>
     JSON.parse((await kubectl.result(['create', '--raw', path, '-f', '-'], JSON.stringify(object))).stdout);
@@ -244,7 +244,7 @@ t.test('no message shows a token or a key, not even during a backup', { timeout:
     await waitForOutput(text);
   const secretFragments = [token, key].flatMap((secret) => [secret, btoa(secret)].map((form) => form.slice(60, 80)));
   t.strictSame(
-    secretFragments.filter((part) => tracing.output().stdout.includes(part)),
+    secretFragments.filter((part) => traceCommand.output().stdout.includes(part)),
     [],
   );
 });
@@ -283,18 +283,18 @@ t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_00
   const path = '/api/v1/namespaces/default/pods/own/binding';
   t.equal((await kubectl.result(['create', '--raw', path, '-f', '-'], JSON.stringify(binding))).code, 0);
   await kubectl('delete', 'pod', 'own', '--force', '--grace-period=0');
-  const timeline = () => cluster.kubelab('trace', 'pod/own', '-o', 'json');
-  const isDeletionRecorded = async () => /POST pods\/binding by.*"type": "deleted"/s.test(await timeline());
+  const readPodHistory = () => cluster.kubelab('trace', 'pod/own', '-o', 'json');
+  const isDeletionRecorded = async () => /POST pods\/binding by.*"type": "deleted"/s.test(await readPodHistory());
   await until('the deletion is kept', isDeletionRecorded, { timeoutMs: 60_000 });
 
   await cluster.kubelab('stop', 'history-0');
-  const stored = await cluster.kubelabResult('trace', 'deployment/recorded');
-  t.match(stored, { code: 0, stderr: /history-0 is not responding/, stdout: / created\n/ });
+  const fallbackResult = await cluster.kubelabResult('trace', 'deployment/recorded');
+  t.match(fallbackResult, { code: 0, stderr: /history-0 is not responding/, stdout: / created\n/ });
   await cluster.kubelab('start', 'history-0');
   await cluster.kubelab('stop', 'apiserver');
   const isHistoryAvailable = async () => (await cluster.kubelabResult('trace', 'pod/own')).code === 0;
   await until('history-0 answers', isHistoryAvailable, { timeoutMs: 60_000 });
-  const { revisions } = JSON.parse(await timeline());
+  const { revisions } = JSON.parse(await readPodHistory());
   const expectedCause = /POST pods\/binding by kubernetes-admin/;
   t.match(revisions.slice(0, 2), [
     { type: 'created', version: 1, user: 'kubernetes-admin', timeMs: Number },

@@ -29,15 +29,15 @@ await kubectl('rollout', 'status', 'deployment/web');
 const locateChart = (metric: string) => page.locator(`.g-chart[data-figure="${metric}"]`);
 
 t.test("Prometheus and the apiserver's proxy read cAdvisor's series", async (t) => {
-  const series = /^container_cpu_usage_seconds_total\{container="echo",cpu="total",.*pod="web-.*\} \d/m;
-  t.match(await kubectl('get', '--raw', '/api/v1/nodes/node-1/proxy/metrics/cadvisor'), series);
+  const seriesPattern = /^container_cpu_usage_seconds_total\{container="echo",cpu="total",.*pod="web-.*\} \d/m;
+  t.match(await kubectl('get', '--raw', '/api/v1/nodes/node-1/proxy/metrics/cadvisor'), seriesPattern);
   const config = await cluster.kubelab('env', 'prometheus');
   const target = /job_name: kubelet-cadvisor.*?targets:.*?(127[\d.]+:\d+)/s.exec(config)?.[1];
-  const scraped = await new Promise<string>((resolve, reject) => {
+  const scrapedMetrics = await new Promise<string>((resolve, reject) => {
     const url = `https://${target}/metrics/cadvisor`;
     get(url, cluster.certificate('prometheus'), (response) => resolve(text(response))).on('error', reject);
   });
-  t.match(scraped, series);
+  t.match(scrapedMetrics, seriesPattern);
 });
 
 t.test('a deleted pod keeps its chart, with the rollout and an incident on the axis', async (t) => {

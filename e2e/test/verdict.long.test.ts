@@ -59,7 +59,7 @@ t.test(
     // This delay makes the followers' data stale enough that the verdict soon notices a stale read.
     await cluster.kubelab('chaos', 'inject', 'link', 'leader', 'etcd-raft', '--delay', '100ms');
     const diagramPath = join(cluster.dataDirectory, 'counterexample.html');
-    const verdict = async () => {
+    const readVerdict = async () => {
       const { code, stdout } = await cluster.kubelabResult('verdict', '-o', 'json', '--picture', diagramPath);
       const parsed: Verdict = JSON.parse(stdout);
       return { code, ...parsed };
@@ -67,7 +67,7 @@ t.test(
     const violation = await until(
       'the verdict has a counterexample',
       async () => {
-        const latestVerdict = await verdict();
+        const latestVerdict = await readVerdict();
         return latestVerdict.store.counterexample?.html === undefined ? undefined : latestVerdict;
       },
       { timeoutMs: 120_000, everyMs: 1_000 },

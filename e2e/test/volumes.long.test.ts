@@ -21,7 +21,7 @@ t.test('the lab "moving-disk" passes', { timeout: 240_000 }, (t) => runLab(t, cl
  * A pod, named after its node, that appends the node name and its PID to a file. The file stays open, so the
  * pod can write until it is killed.
  */
-const writer = (node: string) => ({
+const writerPod = (node: string) => ({
   apiVersion: 'v1',
   kind: 'Pod',
   metadata: { name: node },
@@ -55,15 +55,15 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   const createObject = async (object: object) =>
     t.equal((await kubectl.result(['create', '-f', '-'], JSON.stringify(object))).stderr, '');
   await createObject(pvc);
-  await createObject(writer('node-2'));
+  await createObject(writerPod('node-2'));
   const uid = (await kubectl.json('get', 'pvc', 'data')).at('metadata.uid');
   const logPath = join(cluster.dataDirectory, `volumes/disks/pvc-${uid}/log`);
-  const writers = () => {
+  const readWriterSequence = () => {
     const lines = existsSync(logPath) ? readFileSync(logPath, 'utf8').split('\n').slice(0, -1) : [];
     return lines.filter((line, index) => line !== lines[index - 1]);
   };
-  await until('the first pod writes', async () => writers().length === 1, waitOptions);
-  await createObject(writer('node-1'));
+  await until('the first pod writes', async () => readWriterSequence().length === 1, waitOptions);
+  await createObject(writerPod('node-1'));
   const explainSecondPod = async () => (await cluster.kubelabResult('why', 'node-1')).stdout;
   await until('the second pod waits', async () => /Multi-Attach/.test(await explainSecondPod()), waitOptions);
   t.match(await explainSecondPod(), /data +disk +still attached to node-2/);
@@ -72,8 +72,8 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
   await kubectl('taint', 'node', 'node-2', 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute');
   // The pod garbage collector would wait for 40 s, until the node counts as not ready.
   await kubectl('delete', 'pod', 'node-2', '--force', '--ignore-not-found');
-  await until('the second pod writes', async () => writers().length > 1, waitOptions);
-  const [, oldPid] = writers()[0]?.split(' ') ?? [];
+  await until('the second pod writes', async () => readWriterSequence().length > 1, waitOptions);
+  const [, oldPid] = readWriterSequence()[0]?.split(' ') ?? [];
   const processStat = existsSync(`/proc/${oldPid}`) ? readFileSync(`/proc/${oldPid}/stat`, 'utf8') : ') Z';
   t.match(processStat, /\) Z/, 'the old writer has exited');
 
@@ -82,7 +82,7 @@ t.test('the pod of a paused kubelet is stopped before its disk moves', { timeout
     (await kubectl.json('get', 'node', 'node-2')).at('status.volumesInUse') === undefined;
   await until('the old node has released the disk', isDiskReleased, waitOptions);
   t.strictSame(
-    writers().map((line) => line.split(' ')[0]),
+    readWriterSequence().map((line) => line.split(' ')[0]),
     ['node-2', 'node-1'],
   );
   await kubectl('delete', 'pod/node-1', 'pvc/data');

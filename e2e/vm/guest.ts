@@ -9,7 +9,7 @@ import { mustRun, runInBackground, until } from '../src/run.js';
 const scriptsFolder = join(root, 'e2e/vm');
 const waitOptions = { timeoutMs: 900_000 };
 const guestCheckout = '/home/ann/kubelab';
-const smallCluster = `apiVersion: kubelab.dev/v1
+const smallClusterConfig = `apiVersion: kubelab.dev/v1
 kind: Cluster
 members: 1
 apiservers: 1
@@ -54,7 +54,7 @@ async function writeFiles(overlayFolder: string, image: string): Promise<void> {
   }
   await mustRun('docker', ['save', '--output', join(checkoutCopy, 'image.tar'), image], waitOptions);
   writeFileSync(join(checkoutCopy, '.env'), `KUBELAB_IMAGE=${image}\nKUBELAB_TIMINGS=kubernetes\n`);
-  writeFileSync(join(checkoutCopy, 'small.yaml'), smallCluster);
+  writeFileSync(join(checkoutCopy, 'small.yaml'), smallClusterConfig);
   const applets = ['sh', 'cat', 'cp', 'httpd', 'mkdir', 'sleep', 'tail'];
   const links = Object.fromEntries(applets.map((name) => [`bin/${name}`, 'busybox']));
   const webFiles = { 'www/index.html': 'hello\n' };
@@ -64,15 +64,15 @@ async function writeFiles(overlayFolder: string, image: string): Promise<void> {
 }
 
 /**
- * Boots the VM. `work` is an empty directory on the same file system as the download cache. `image` names the
+ * Boots the VM. `workDirectory` is an empty directory on the same file system as the download cache. `image` names the
  * kubelab image in the host's Docker engine.
  */
-export async function bootGuest({ work, image }: { work: string; image: string }): Promise<Guest> {
-  const [debianRoot] = await Promise.all([fetchGuestRoot(), writeFiles(join(work, 'files'), image)]);
-  mkdirSync(join(work, 'shared'));
-  const consoleLog = join(work, 'console.log');
+export async function bootGuest({ workDirectory, image }: { workDirectory: string; image: string }): Promise<Guest> {
+  const [debianRoot] = await Promise.all([fetchGuestRoot(), writeFiles(join(workDirectory, 'files'), image)]);
+  mkdirSync(join(workDirectory, 'shared'));
+  const consoleLog = join(workDirectory, 'console.log');
   const bootScript = 'exec bash "$0" "$1" "$2" >"$3" 2>&1';
-  const vmProcess = runInBackground('sh', ['-c', bootScript, join(scriptsFolder, 'boot.sh'), debianRoot, work, consoleLog]);
+  const vmProcess = runInBackground('sh', ['-c', bootScript, join(scriptsFolder, 'boot.sh'), debianRoot, workDirectory, consoleLog]);
   const readIfExists = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : '');
   let jobCount = 0;
   return {
@@ -83,7 +83,7 @@ export async function bootGuest({ work, image }: { work: string; image: string }
         jobCount += 1;
         // Scripts reach the VM through a shared folder: the guest runs each .job file, and writes .out and
         // .code files.
-        const jobPath = join(work, `shared/${jobCount}.${user}`);
+        const jobPath = join(workDirectory, `shared/${jobCount}.${user}`);
         writeFileSync(jobPath, ['set -e -o pipefail', `cd ${guestCheckout}`, prelude, script].join('\n'));
         renameSync(jobPath, `${jobPath}.job`);
         const readExitCode = async () => readIfExists(`${jobPath}.code`).trim() || undefined;

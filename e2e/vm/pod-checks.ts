@@ -76,8 +76,8 @@ async function checkCpu(t: Test, shell: Shell): Promise<void> {
   };
   const [cappedCpuMs = 0] = await measureCpuMs('capped');
   t.ok(cappedCpuMs > 150 && cappedCpuMs < 450, `a limit of 100m gives ${cappedCpuMs} ms in 3 s`);
-  const [small = 0, largeCpuMs = 0] = await measureCpuMs('small', 'large');
-  t.ok(largeCpuMs > 5 * small && largeCpuMs < 12 * small, `requests of 100m and 800m give ${small} and ${largeCpuMs} ms`);
+  const [smallCpuMs = 0, largeCpuMs = 0] = await measureCpuMs('small', 'large');
+  t.ok(largeCpuMs > 5 * smallCpuMs && largeCpuMs < 12 * smallCpuMs, `requests of 100m and 800m give ${smallCpuMs} and ${largeCpuMs} ms`);
 }
 
 /**

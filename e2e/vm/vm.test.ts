@@ -14,11 +14,11 @@ if (!selectedScenarios.every((name) => Object.hasOwn(scenarios, name))) {
 }
 
 mkdirSync(cacheFolder, { recursive: true });
-const work = mkdtempSync(join(cacheFolder, 'vm-run-'));
-const guest = await bootGuest({ work, image: process.env.KUBELAB_IMAGE ?? 'kubelab/kubelab' });
+const workDirectory = mkdtempSync(join(cacheFolder, 'vm-run-'));
+const guest = await bootGuest({ workDirectory, image: process.env.KUBELAB_IMAGE ?? 'kubelab/kubelab' });
 t.teardown(async () => {
   await guest.stop();
-  rmSync(work, { recursive: true, force: true });
+  rmSync(workDirectory, { recursive: true, force: true });
 });
 
 const shellPrelude = (dataDirectory: string) =>

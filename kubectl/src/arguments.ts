@@ -39,10 +39,10 @@ export class Arguments {
           throw new KubectlError(
             `unknown ${longName === undefined ? 'shorthand ' : ''}flag: ${displayName}\n${unknownFlagHint}`,
           );
-        const tail = longName === undefined ? arg.slice(2) : '';
-        const hasMoreSwitches = tail !== '' && !flag.takesValue && !tail.startsWith('=');
-        if (hasMoreSwitches) remainingArgs.unshift(`-${tail}`);
-        const inlineValue = tail === '' || hasMoreSwitches ? assignedValue : tail.replace(/^=/, '');
+        const shorthandTail = longName === undefined ? arg.slice(2) : '';
+        const hasMoreSwitches = shorthandTail !== '' && !flag.takesValue && !shorthandTail.startsWith('=');
+        if (hasMoreSwitches) remainingArgs.unshift(`-${shorthandTail}`);
+        const inlineValue = shorthandTail === '' || hasMoreSwitches ? assignedValue : shorthandTail.replace(/^=/, '');
         const value = inlineValue ?? (flag.takesValue ? remainingArgs.shift() : 'true');
         if (value === undefined) throw new KubectlError(`flag needs an argument: ${displayName}`);
         this.add(flag.name, value);

@@ -50,7 +50,7 @@ async function runCommand(context: ContextWithVerbs, argv: readonly string[], er
     const isGroup = verbs.some((candidate) => titleOf(candidate).startsWith(`${words.join(' ')} `));
     if (words.length === 0 || isGroup) return context.terminal.print(formatCommandList(context, words.join(' ')));
     if (words[0] === 'options') return context.terminal.print(['Global flags:', ...commonFlags].join('\n  '));
-    throw unknownCommand(context, words);
+    throw unknownCommandError(context, words);
   }
   const unknownFlagHint = `'${programName(context)} ${titleOf(verb)} --help' lists the flags of the built-in kubectl.\n${stockKubectlHint(context)}`;
   const verbArgs = words.slice(verb.name.split(' ').length);
@@ -87,7 +87,7 @@ function stockKubectlHint({ command }: KubectlContext): string {
   return `For everything else, install kubectl (https://kubernetes.io/docs/tasks/tools/); '${command} env' prints the KUBECONFIG that it needs.`;
 }
 
-function unknownCommand(context: ContextWithVerbs, [commandName, subcommandName]: readonly string[]): KubectlError {
+function unknownCommandError(context: ContextWithVerbs, [commandName, subcommandName]: readonly string[]): KubectlError {
   const { verbs } = context;
   const subcommandTitles = verbs.map(titleOf).filter((title) => title.startsWith(`${commandName} `));
   const supportedCommands = subcommandTitles.length > 0 ? subcommandTitles : new Set(verbs.map((verb) => titleOf(verb).split(' ')[0]));

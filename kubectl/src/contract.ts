@@ -6,7 +6,7 @@ import type { Clock, Timers } from '@kubelab/world';
 /** Everything that the built-in kubectl needs from its environment. Nothing here depends on Node.js. */
 export interface KubectlContext {
   /** Returns a connection to the cluster's endpoint, or to the apiserver at the URL of `--server`. */
-  connectionTo(server: string | undefined): ServerLink;
+  connectionTo(server: string | undefined): ServerConnection;
   /** kubelab's version. */
   readonly version: string;
   /**
@@ -32,7 +32,7 @@ export interface KubectlContext {
   edit(name: string, text: string): Promise<Uint8Array | undefined>;
 }
 
-export interface ServerLink {
+export interface ServerConnection {
   /** Rejects with ConnectionError if the server cannot be reached. */
   readonly transport: ApiTransport;
   /** The server's URL, for `cluster-info`. */

@@ -1,5 +1,5 @@
 import { ApiError, isKubeObject, jsonText, objectPath } from '@kubelab/api';
-import { ignoreNotFound, when } from './errors.js';
+import { ignoreNotFound, rethrowWithFile } from './errors.js';
 import { typeName } from './printers.js';
 import type { ObjectWithKind, Session } from './session.js';
 import type { Target } from './targets.js';
@@ -9,7 +9,7 @@ interface DeletionOptions {
   readonly propagationPolicy: string;
   readonly gracePeriodSeconds?: number | undefined;
   readonly ignoresMissing: boolean;
-  readonly waits: boolean;
+  readonly shouldWait: boolean;
 }
 
 const encoder = new TextEncoder();
@@ -21,22 +21,22 @@ const encoder = new TextEncoder();
 export async function deleteAll(
   session: Session,
   targets: readonly Target[],
-  { ignoresMissing, waits, ...options }: DeletionOptions,
+  { ignoresMissing, shouldWait, ...options }: DeletionOptions,
 ): Promise<void> {
   const body = encoder.encode(
     jsonText({ ...options, dryRun: session.dryRun === 'none' ? undefined : ['All'] }),
   );
-  const terminating: ObjectWithKind[] = [];
+  const terminatingObjects: ObjectWithKind[] = [];
   await session.tryEach(targets, async ({ kind, namespace, name, manifest }) => {
     if (session.dryRun !== 'client') {
       const response = await session
         .send({ method: 'DELETE', path: objectPath(kind, namespace, name), body })
         .catch(ignoresMissing ? ignoreNotFound : undefined)
-        .catch(when('deleting', manifest?.file));
+        .catch(rethrowWithFile('deleting', manifest?.file));
       if (response === undefined) return;
       // The response is either the object, which may still be terminating, or a Status (without a uid) if the
       // deletion is complete.
-      if (isKubeObject(response) && response.metadata.uid) terminating.push({ kind, object: response });
+      if (isKubeObject(response) && response.metadata.uid) terminatingObjects.push({ kind, object: response });
     }
     const outcome = `${options.gracePeriodSeconds === 0 ? 'force ' : ''}deleted${kind.namespaced ? ` from ${namespace} namespace` : ''}`;
     session.print(
@@ -45,9 +45,9 @@ export async function deleteAll(
         : `${typeName(kind)} "${name}" ${outcome}${session.dryRunNote}`,
     );
   });
-  if (!waits || session.dryRun !== 'none' || session.errors.length > 0) return;
+  if (!shouldWait || session.dryRun !== 'none' || session.errors.length > 0) return;
   const deadlineMs = deadlineOf(session);
-  for (const target of terminating)
+  for (const target of terminatingObjects)
     await waitForDeletion(session, target, deadlineMs).catch((error: unknown) => {
       // Stop waiting on 403 (the user may delete but not watch) and on 404 (the resource type was deleted
       // too).

@@ -23,40 +23,40 @@ interface Discovery {
 
 const accept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
 
-async function servedGroups(session: Session): Promise<Discovery['items']> {
+async function fetchGroups(session: Session): Promise<Discovery['items']> {
   const fetchDiscovery = (path: string) => session.send({ method: 'GET', path, headers: { accept } });
   const isDiscovery = (value: unknown): value is Discovery => isObject(value) && Array.isArray(value.items);
   return (await Promise.all(['/api', '/apis'].map(fetchDiscovery))).filter(isDiscovery).flatMap(({ items }) => items);
 }
 
 export async function canScale(session: Session, kind: KindInfo): Promise<boolean> {
-  const group = (await servedGroups(session)).find(({ metadata }) => (metadata.name ?? '') === kind.group);
+  const group = (await fetchGroups(session)).find(({ metadata }) => (metadata.name ?? '') === kind.group);
   const { resources = [] } = group?.versions.find(({ version }) => version === kind.version) ?? {};
   const { subresources = [] } = resources.find(({ resource }) => resource === kind.resource) ?? {};
   return subresources.some(({ subresource }) => subresource === 'scale');
 }
 
 /** Queries the server for its kinds, including custom ones. A group's preferred version comes first. */
-export async function servedKinds(session: Session): Promise<KindInfo[]> {
-  return (await servedGroups(session)).flatMap(({ metadata, versions }) =>
+export async function fetchServedKinds(session: Session): Promise<KindInfo[]> {
+  return (await fetchGroups(session)).flatMap(({ metadata, versions }) =>
     versions.flatMap(({ version, resources = [] }) =>
       resources.map((resource) => toKindInfo({ group: metadata.name ?? '', version }, resource)),
     ),
   );
 }
 
-function toKindInfo(groupVersion: Pick<KindInfo, 'group' | 'version'>, served: Resource): KindInfo {
-  const { kind } = served.responseKind;
+function toKindInfo(groupVersion: Pick<KindInfo, 'group' | 'version'>, apiResource: Resource): KindInfo {
+  const { kind } = apiResource.responseKind;
   return {
     ...groupVersion,
     kind,
     listKind: `${kind}List`,
-    resource: served.resource,
-    singular: served.singularResource,
-    shortNames: served.shortNames ?? [],
-    categories: served.categories ?? [],
-    namespaced: served.scope === 'Namespaced',
-    verbs: served.verbs,
+    resource: apiResource.resource,
+    singular: apiResource.singularResource,
+    shortNames: apiResource.shortNames ?? [],
+    categories: apiResource.categories ?? [],
+    namespaced: apiResource.scope === 'Namespaced',
+    verbs: apiResource.verbs,
     // The remaining fields are placeholders. Only the server uses them.
     subresources: [],
     schema: '',
@@ -66,7 +66,7 @@ function toKindInfo(groupVersion: Pick<KindInfo, 'group' | 'version'>, served: R
   };
 }
 
-/** Keeps only the preferred version of each resource, which `servedKinds` lists first. */
+/** Keeps only the preferred version of each resource, which `fetchServedKinds` lists first. */
 export function preferredVersions(kinds: readonly KindInfo[]): KindInfo[] {
   return kinds.filter(
     (kind) =>
@@ -81,11 +81,11 @@ export function preferredVersions(kinds: readonly KindInfo[]): KindInfo[] {
 export async function resolveKinds(session: Session, typeName: string): Promise<KindInfo[]> {
   const builtInKind = findResourceByName(typeName);
   if (builtInKind !== undefined) return [builtInKind];
-  const served = await servedKinds(session);
-  const namedKind = served.find((kind) => matchesName(kind, typeName));
+  const serverKinds = await fetchServedKinds(session);
+  const namedKind = serverKinds.find((kind) => matchesName(kind, typeName));
   const matchingKinds =
     namedKind === undefined
-      ? preferredVersions(served).filter(({ categories }) => categories.includes(typeName))
+      ? preferredVersions(serverKinds).filter(({ categories }) => categories.includes(typeName))
       : [namedKind];
   if (matchingKinds.length === 0)
     throw new KubectlError(`the server doesn't have a resource type "${typeName.split('.')[0]}"`);
@@ -108,5 +108,5 @@ function matchesName(kind: KindInfo, typeName: string): boolean {
 
 /** Like `resolveKinds`, but without categories. Returns undefined if there is no such kind. */
 export async function resolveKind(session: Session, typeName: string): Promise<KindInfo | undefined> {
-  return findResourceByName(typeName) ?? (await servedKinds(session)).find((kind) => matchesName(kind, typeName));
+  return findResourceByName(typeName) ?? (await fetchServedKinds(session)).find((kind) => matchesName(kind, typeName));
 }

@@ -45,7 +45,7 @@ export function toKubectlError(error: unknown, messagePrefix = ''): KubectlError
 }
 
 /** Returns a handler for `catch` that adds `error when ACTION "FILE"` to the server's message. */
-export function when(action: string, file: string | undefined): (error: unknown) => never {
+export function rethrowWithFile(action: string, file: string | undefined): (error: unknown) => never {
   return (error) => {
     throw toKubectlError(error, file === undefined ? '' : `error when ${action} "${file}": `);
   };

@@ -6,7 +6,7 @@ import { channels, closeChannel, type Status } from '@kubelab/api';
 import { httpsTransport, requestTimeoutMs } from '@kubelab/client/https';
 import type { TlsMaterial } from '@kubelab/world';
 import { WebSocket } from 'ws';
-import { ConnectionError, type ServerLink, type StreamRequest } from './contract.js';
+import { ConnectionError, type ServerConnection, type StreamRequest } from './contract.js';
 import { isStatus, upgradeError } from './errors.js';
 
 export interface Server {
@@ -24,7 +24,7 @@ export interface Stdio {
 }
 
 /** Connects to the cluster as kubectl does: HTTPS, and WebSocket for `exec` and `attach`. */
-export function createHttpsLink(server: Server, stdio: Stdio = process): ServerLink {
+export function createHttpsLink(server: Server, stdio: Stdio = process): ServerConnection {
   const transport = httpsTransport({
     url: server.url,
     tls: tlsOptions(server),
@@ -97,7 +97,7 @@ function sendInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: St
   if (!hasStdin) return () => undefined;
   const { stdin, stdout } = stdio;
   const encodeFrame = (channel: number, bytes: Uint8Array) => Buffer.concat([Uint8Array.of(channel), bytes]);
-  const setRaw = (isRaw: boolean) => tty && stdin instanceof ReadStream && stdin.setRawMode(isRaw);
+  const setRawMode = (isRaw: boolean) => tty && stdin instanceof ReadStream && stdin.setRawMode(isRaw);
   const sendSize = () => {
     if (!tty || !(stdout instanceof WriteStream)) return;
     socket.send(
@@ -109,13 +109,13 @@ function sendInput(socket: WebSocket, stdio: Stdio, { stdin: hasStdin, tty }: St
     socket.send(encodeFrame(channels.stdin, bytes), (error) => error || stdin.resume());
   };
   const sendEof = () => socket.send(Uint8Array.of(closeChannel, channels.stdin));
-  setRaw(true);
+  setRawMode(true);
   sendSize();
   stdout.on('resize', sendSize);
   stdin.on('data', forwardInput).on('end', sendEof);
   return () => {
     stdout.off('resize', sendSize);
     stdin.off('data', forwardInput).off('end', sendEof).pause();
-    setRaw(false);
+    setRawMode(false);
   };
 }

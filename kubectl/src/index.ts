@@ -1,11 +1,11 @@
 export { builtInKubectl, commonFlags } from './built-in.js';
-export { ConnectionError, KubectlError, type ServerLink, type StreamRequest } from './contract.js';
+export { ConnectionError, KubectlError, type ServerConnection, type StreamRequest } from './contract.js';
 export { isStatus, upgradeError } from './errors.js';
 export { createHttpsLink, type Server } from './https.adapter.js';
 export { buildKustomization } from './kustomize/build.js';
 export { resolvePods } from './pods.js';
 export { outputFlag, type Session, titleOf, type Verb } from './session.js';
 export { unifiedHunks } from './unified-diff.js';
-export { userFiles } from './user-files.js';
+export { createFileReader } from './user-files.js';
 export { verbs } from './verbs/index.js';
 export { yamlOutput } from './yaml-output.js';

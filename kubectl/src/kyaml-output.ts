@@ -5,7 +5,7 @@ import { doubleQuoted, looksLikeNonString } from './yaml-output.js';
 const bareKeyPattern = /^[\p{L}\p{N}_]([\p{L}\p{N}_./-]*[\p{L}\p{N}_])?$/u;
 /** Go reads these words as booleans, null or numbers. */
 const reservedKeyPattern = /^([tfyn]|true|false|yes|no|on|off|null|nan|inf|infinity)$/i;
-const unprintable = /["\\]|[^ \t\p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
+const escapedCharacters = /["\\]|[^ \t\p{L}\p{M}\p{N}\p{P}\p{S}]/gu;
 
 /** Formats a value as a KYAML document, without a trailing line break. */
 export function kyamlOutput(value: unknown): string {
@@ -32,7 +32,7 @@ function renderKey(key: string): string {
 }
 
 function quote(text: string): string {
-  return doubleQuoted(text, unprintable);
+  return doubleQuoted(text, escapedCharacters);
 }
 
 /**

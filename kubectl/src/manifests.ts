@@ -1,13 +1,13 @@
 import { findKind, type KindInfo, type KubeObject, parseManifests } from '@kubelab/api';
 import { KubectlError, RefusedError, type UserFile } from './contract.js';
-import { servedKinds } from './discovery.js';
+import { fetchServedKinds } from './discovery.js';
 import { buildKustomization } from './kustomize/build.js';
 import type { ObjectWithKind, Session } from './session.js';
 import { parseFile } from './user-files.js';
 
 export const fileFlag = '-f, --filename=FILE';
 /** Flags that read manifests from a directory tree or a kustomization. */
-export const treeFlags = ['-R, --recursive', '-k, --kustomize=DIRECTORY'];
+export const directoryFlags = ['-R, --recursive', '-k, --kustomize=DIRECTORY'];
 
 export const hasManifests = ({ args }: Session): boolean =>
   args.list('filename').length > 0 || args.text('kustomize') !== undefined;
@@ -63,9 +63,9 @@ async function readManifestFiles({ args, context }: Session, path: string): Prom
 
 async function resolveManifestKind(session: Session, { apiVersion, kind, metadata }: KubeObject, file: string) {
   const [version = '', group = ''] = apiVersion.split('/').reverse();
-  const matches = (served: KindInfo) =>
-    served.group === group && served.version === version && served.kind === kind;
-  const kindInfo = findKind({ group, version, kind }) ?? (await servedKinds(session)).find(matches);
+  const matches = (candidate: KindInfo) =>
+    candidate.group === group && candidate.version === version && candidate.kind === kind;
+  const kindInfo = findKind({ group, version, kind }) ?? (await fetchServedKinds(session)).find(matches);
   if (kindInfo !== undefined) return kindInfo;
   throw new KubectlError(
     `resource mapping not found for name: "${metadata.name ?? ''}" namespace: "${metadata.namespace ?? ''}" from "${file}": no matches for kind "${kind}" in version "${apiVersion}"\nensure CRDs are installed first`,

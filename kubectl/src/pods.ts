@@ -30,8 +30,8 @@ export function selectorOf({ kind, spec }: KubeObject): SelectorLike | undefined
 
 /** Returns the spec and the containers of a pod or of a workload's template. */
 export function podSpecOf({ kind, object }: ObjectWithKind) {
-  const template = ['spec', 'template', 'spec'];
-  const path = { Pod: ['spec'], CronJob: ['spec', 'jobTemplate', ...template] }[kind.kind] ?? template;
+  const templatePath = ['spec', 'template', 'spec'];
+  const path = { Pod: ['spec'], CronJob: ['spec', 'jobTemplate', ...templatePath] }[kind.kind] ?? templatePath;
   const spec = path.reduce<unknown>((value, key) => (isObject(value) ? value[key] : undefined), object);
   if (!isObject(spec))
     throw new KubectlError(

@@ -1,5 +1,5 @@
 import { goJson, goText, type KindInfo, type KubeObject } from '@kubelab/api';
-import { columns, type Terminal, terminalLine } from '@kubelab/terminal';
+import { columns, type Terminal, renderLine } from '@kubelab/terminal';
 import type { Arguments } from './arguments.js';
 import { type KubectlContext, KubectlError, RefusedError } from './contract.js';
 import { compileGoTemplate } from './go-template/render.js';
@@ -30,12 +30,12 @@ export function typeName({ kind, group }: Pick<KindInfo, 'kind' | 'group'>): str
  * same table.
  */
 export function createTableFormatter(args: Arguments): (titles: string[], rows: string[][]) => string[] {
-  let widest: string[] = [];
+  let widestCells: string[] = [];
   return (titles, rows) => {
-    const outputRows = widest.length > 0 || args.isEnabled('no-headers') ? rows : [titles, ...rows];
+    const outputRows = widestCells.length > 0 || args.isEnabled('no-headers') ? rows : [titles, ...rows];
     // kubectl's columns have room for at least three characters.
-    for (const row of outputRows) widest = row.map((cell, index) => cell.padEnd(widest[index]?.length ?? 3));
-    return columns([widest, ...outputRows]).slice(1);
+    for (const row of outputRows) widestCells = row.map((cell, index) => cell.padEnd(widestCells[index]?.length ?? 3));
+    return columns([widestCells, ...outputRows]).slice(1);
   };
 }
 
@@ -63,9 +63,9 @@ export function createListPrinter(terminal: Terminal, args: Arguments): Printer 
       'custom-columns,go-template,json,jsonpath,jsonpath-as-json,kyaml,name,wide,yaml',
     );
   const { header, cellsOf } = parseCustomColumns(output.slice('custom-columns='.length));
-  const table = createTableFormatter(args);
+  const formatTable = createTableFormatter(args);
   return (value) => {
-    for (const line of table(header, itemsOf(value).map(cellsOf))) terminal.print(line);
+    for (const line of formatTable(header, itemsOf(value).map(cellsOf))) terminal.print(line);
   };
 }
 
@@ -106,7 +106,7 @@ export function createObjectPrinter(
         ? compileGoTemplate(template)
         : compileJsonPathTemplate(template, format !== 'jsonpath');
       // Scripts get the exact text. On a terminal, control characters are escaped.
-      const escapeOutput = terminal.columns === undefined ? String : terminalLine;
+      const escapeOutput = terminal.columns === undefined ? String : renderLine;
       return (value) => terminal.write(encoder.encode(escapeOutput(render(value))));
     }
     default:

@@ -1,5 +1,5 @@
 import type { ApiRequest, ApiTransport } from '@kubelab/client';
-import type { KubectlContext, ServerLink } from './contract.js';
+import type { KubectlContext, ServerConnection } from './contract.js';
 
 const minLevels = { requests: 6, bodies: 8 };
 const bodyBytesMax = 1_024;
@@ -10,7 +10,7 @@ const bodyBytesMax = 1_024;
  */
 export function loggedTransport(
   { clock, terminal }: KubectlContext,
-  { server, transport }: ServerLink,
+  { server, transport }: ServerConnection,
   level: number,
 ): ApiTransport {
   if (level < minLevels.requests) return transport;
@@ -27,14 +27,14 @@ export function loggedTransport(
       send: (request: ApiRequest) => Promise<T>,
     ) =>
     async (request: ApiRequest) => {
-      const startedMs = clock.monotonicMs();
+      const startedAtMs = clock.monotonicMs();
       const queryParams = Object.entries(request.query ?? {}).flatMap(([name, value]) =>
         value ? `${name}=${value}` : [],
       );
       const url = `${server}${request.path}${queryParams.length > 0 ? '?' : ''}${queryParams.join('&')}`;
       logBody('Request', request.body);
       const response = await send(request);
-      const tookMs = Math.round(clock.monotonicMs() - startedMs);
+      const tookMs = Math.round(clock.monotonicMs() - startedAtMs);
       log(
         `"Response" verb="${request.method}" url="${url}" status="${response.code}" milliseconds=${tookMs}`,
       );

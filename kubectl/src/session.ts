@@ -13,7 +13,7 @@ import {
 } from '@kubelab/api';
 import { type ApiRequest, Client } from '@kubelab/client';
 import type { Arguments, Flag } from './arguments.js';
-import { type KubectlContext, KubectlError, RefusedError, type ServerLink } from './contract.js';
+import { type KubectlContext, KubectlError, RefusedError, type ServerConnection } from './contract.js';
 import { responseError, toKubectlError } from './errors.js';
 import { impersonationHeaders, withHeaders } from './impersonation.js';
 import { createObjectPrinter, type Printer, typeName } from './printers.js';
@@ -62,7 +62,7 @@ const decoder = new TextDecoder();
 /** One run of a verb: its arguments, its client, and the errors collected so far. */
 export class Session {
   readonly context: KubectlContext;
-  readonly link: ServerLink;
+  readonly link: ServerConnection;
   readonly args: Arguments;
   /** Prints the server's warnings, and adds `fieldManager` and `dryRun` to the query of each write. */
   readonly client: Client;
@@ -73,7 +73,7 @@ export class Session {
   readonly errors: KubectlError[] = [];
   /** The format of `-o`, for verbs with `outputFlag`. */
   readonly printer: Printer | undefined;
-  readonly #title: string;
+  readonly #commandName: string;
 
   constructor(context: KubectlContext, args: Arguments, verb: Verb) {
     this.context = context;
@@ -104,18 +104,18 @@ export class Session {
       );
     // An invalid format is refused before anything is written.
     this.printer = verb.flags.includes(outputFlag) ? createObjectPrinter(context.terminal, args) : undefined;
-    this.#title = titleOf(verb);
+    this.#commandName = titleOf(verb);
     const fieldManager = verb.fieldManager ?? `kubectl-${verb.name.split(/[ |]/)[0]}`;
     const dryRun = this.dryRun === 'none' ? undefined : 'All';
-    const warned = new Set<string>();
+    const printedWarnings = new Set<string>();
     const request = async (apiRequest: ApiRequest) => {
       const query = { ...apiRequest.query, dryRun, fieldManager: apiRequest.query?.fieldManager ?? fieldManager };
       const response = await this.link.transport.request(
         apiRequest.method === 'GET' ? apiRequest : { ...apiRequest, query },
       );
       for (const [, text = ''] of (response.headers.warning ?? '').matchAll(/299 \S+ "((?:[^"\\]|\\.)*)"/g)) {
-        if (!warned.has(text)) this.warn(`Warning: ${text.replace(/\\(.)/g, '$1')}`);
-        warned.add(text);
+        if (!printedWarnings.has(text)) this.warn(`Warning: ${text.replace(/\\(.)/g, '$1')}`);
+        printedWarnings.add(text);
       }
       return response;
     };
@@ -172,7 +172,7 @@ export class Session {
   /** With `--record`, adds the command line as the cause of the change. */
   withChangeCause(object: KubeObject): KubeObject {
     if (!this.args.isEnabled('record')) return object;
-    const cause = ['kubectl', this.#title, ...this.args.positionals, ...this.args.givenFlags].join(' ');
+    const cause = ['kubectl', this.#commandName, ...this.args.positionals, ...this.args.givenFlags].join(' ');
     const annotations = { ...object.metadata.annotations, 'kubernetes.io/change-cause': cause };
     return { ...object, metadata: { ...object.metadata, annotations } };
   }
@@ -208,7 +208,7 @@ export class Session {
   }
 
   usageError(message: string): KubectlError {
-    return new KubectlError(`${message}\nSee 'kubectl ${this.#title} -h' for help and examples`);
+    return new KubectlError(`${message}\nSee 'kubectl ${this.#commandName} -h' for help and examples`);
   }
 
   /** Like send(), for a response that is an object or a list. */

@@ -20,14 +20,14 @@ export function sortedBy<T extends { readonly object: KubeObject }>(
 }
 
 function compareKeys(a: unknown, b: unknown, path: string): number {
-  const sign = <T>(left: T, right: T) => Number(left > right) - Number(left < right);
+  const compareValues = <T>(left: T, right: T) => Number(left > right) - Number(left < right);
   const isNumber = (value: unknown) => typeof value === 'number' || typeof value === 'bigint';
-  if (a === null || b === null) return sign(a !== null, b !== null);
-  if (isNumber(a) && isNumber(b)) return sign(a, b);
+  if (a === null || b === null) return compareValues(a !== null, b !== null);
+  if (isNumber(a) && isNumber(b)) return compareValues(a, b);
   if (typeof a !== 'string' || typeof b !== 'string')
     throw new KubectlError(
       `Field ${normalizeJsonPath(path)} is an unsortable type: it must have only numbers, or only strings`,
     );
   const [left, right] = [parseQuantity(a), parseQuantity(b)];
-  return left && right ? sign(left.nanos, right.nanos) : sign(a, b);
+  return left && right ? compareValues(left.nanos, right.nanos) : compareValues(a, b);
 }

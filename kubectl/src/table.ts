@@ -12,7 +12,7 @@ export interface Table {
   readonly rows: readonly { readonly cells: readonly unknown[]; readonly object: KubeObject }[];
 }
 
-export const tableAccept = 'application/json;as=Table;v=v1;g=meta.k8s.io';
+export const tableAcceptHeader = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 
 export function asTable(value: unknown): Table {
   const isTable = (candidate: unknown): candidate is Table => isObject(candidate) && Array.isArray(candidate.rows);
@@ -24,7 +24,7 @@ export function asTable(value: unknown): Table {
  * Returns a function that formats tables of one kind. Later calls append rows without repeating the header,
  * as a watch needs.
  */
-export function tableFormat(kind: KindInfo, args: Arguments, showsKind: boolean): (table: Table) => string[] {
+export function createKindFormatter(kind: KindInfo, args: Arguments, showsKind: boolean): (table: Table) => string[] {
   const showsNamespace = kind.namespaced && args.isEnabled('all-namespaces');
   const labelKeys = args.list('label-columns');
   const buildRow = (namespace: string, cells: string[], labels: string) => [

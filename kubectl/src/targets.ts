@@ -35,7 +35,7 @@ interface TargetOptions {
   /** Whether a type alone stands for all its objects. Otherwise that needs `--all`. */
   readonly allowsBareType?: boolean;
   /** Whether to use the objects and labels in the `-f` files instead of reading them from the server. */
-  readonly trustsFiles?: boolean;
+  readonly usesFileContents?: boolean;
   readonly ignoresMissing?: boolean;
   /** For a verb whose `--selector` has another meaning. */
   readonly ignoresSelector?: boolean;
@@ -68,7 +68,7 @@ export async function resolveTargets(session: Session, options: TargetOptions = 
   }
   const namespace = args.isEnabled('all-namespaces') ? undefined : session.namespace;
   const targets: Target[] = [];
-  for (const [type, name] of typesAndNames(objectArgs))
+  for (const [type, name] of parseTypesAndNames(objectArgs))
     for (const kind of await resolveKinds(session, type))
       if (name !== undefined || !targets.some((target) => target.kind === kind))
         targets.push({ kind, namespace, name, labelSelector, fieldSelector });
@@ -107,7 +107,7 @@ export function refuseAllWithSelector({ args }: Session): void {
 async function readFileTargets(
   session: Session,
   labelSelector: string | undefined,
-  { trustsFiles }: TargetOptions,
+  { usesFileContents }: TargetOptions,
 ) {
   try {
     parseLabelSelector(labelSelector ?? '');
@@ -119,9 +119,9 @@ async function readFileTargets(
   await forEachManifest(session, async ({ kind, object }, file) => {
     const { namespace, name } = object.metadata;
     const target = { kind, namespace, name, labelSelector };
-    if (trustsFiles && !isSelected(target, object)) return;
+    if (usesFileContents && !isSelected(target, object)) return;
     requireName(name);
-    targets.push(trustsFiles ? { kind, namespace, name, manifest: { object, file } } : target);
+    targets.push(usesFileContents ? { kind, namespace, name, manifest: { object, file } } : target);
   });
   return targets;
 }
@@ -130,7 +130,7 @@ export function isSelected({ name, labelSelector }: Target, { metadata }: KubeOb
   return name === undefined || matchesAll(parseLabelSelector(labelSelector ?? ''), metadata.labels ?? {});
 }
 
-function typesAndNames(words: readonly string[]): (readonly [type: string, name: string | undefined])[] {
+function parseTypesAndNames(words: readonly string[]): (readonly [type: string, name: string | undefined])[] {
   const [types, ...names] = words;
   if (types === undefined)
     throw new KubectlError(
@@ -164,13 +164,13 @@ export function objectsIn(response: KubeObject): KubeObject[] {
 export function readTarget(
   session: Session,
   target: Target,
-  table?: { accept: string; includeObject: string },
+  tableOptions?: { accept: string; includeObject: string },
 ): Promise<KubeObject> {
   const { kind, namespace, name, labelSelector, fieldSelector } = target;
   const path = session.pathOf(kind, namespace, name);
-  const query = { labelSelector, fieldSelector, includeObject: table?.includeObject };
+  const query = { labelSelector, fieldSelector, includeObject: tableOptions?.includeObject };
   return session
-    .requestObject({ method: 'GET', path, query, headers: table ? { accept: table.accept } : {} })
+    .requestObject({ method: 'GET', path, query, headers: tableOptions ? { accept: tableOptions.accept } : {} })
     .catch(async (error: unknown) => {
       if (!(error instanceof ApiError)) throw error;
       // If the namespace does not exist either, report that error instead.

@@ -60,9 +60,9 @@ export async function waitForDeletion(
   deadlineMs: number,
 ): Promise<void> {
   const isGone = (object: KubeObject | undefined) => object?.metadata.uid !== target.object.metadata.uid;
-  if (!(await watchUntil(session, target, deadlineMs, isGone))) throw timedOut(target);
+  if (!(await watchUntil(session, target, deadlineMs, isGone))) throw timeoutError(target);
 }
 
-export function timedOut({ kind, object }: ObjectWithKind): KubectlError {
+export function timeoutError({ kind, object }: ObjectWithKind): KubectlError {
   return new KubectlError(`timed out waiting for the condition on ${kind.resource}/${object.metadata.name}`);
 }

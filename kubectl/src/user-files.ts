@@ -7,7 +7,7 @@ export type FileContext = Pick<KubectlContext, 'readFiles'>;
 const depthMax = 32;
 
 /** Implements `readFiles` of KubectlContext over a disk. `resolve` makes the user's path absolute. */
-export function userFiles(disk: Disk, resolve: (path: string) => string): KubectlContext['readFiles'] {
+export function createFileReader(disk: Disk, resolve: (path: string) => string): KubectlContext['readFiles'] {
   const readFile = async (path: string) => ({ path, bytes: await readUserBytes(disk, resolve(path)) });
   const ignoreCode = (code: string | undefined) => (error: unknown) => {
     if (error instanceof DiskError && error.code === code) return undefined;

@@ -28,12 +28,12 @@ const keysOf = (value: unknown) =>
 /** `column` is where the value's first line starts. `indent` is the prefix of its following lines. */
 function renderValue(value: unknown, indent: string, column: number): string {
   const innerIndent = `${indent}  `;
-  if (typeof value === 'string') return scalar(value, indent, column);
+  if (typeof value === 'string') return renderString(value, indent, column);
   if (Array.isArray(value))
     return value.map((item) => `- ${renderValue(item, innerIndent, innerIndent.length)}`).join(`\n${indent}`) || '[]';
   if (!isObject(value)) return jsonPathText(value);
   const renderEntry = (key: string) => {
-    const keyText = `${key.includes('\n') ? doubleQuoted(key) : scalar(key, '', Number.NEGATIVE_INFINITY)}:`;
+    const keyText = `${key.includes('\n') ? doubleQuoted(key) : renderString(key, '', Number.NEGATIVE_INFINITY)}:`;
     const item = value[key];
     if (Array.isArray(item) && item.length > 0) return `${keyText}\n${indent}${renderValue(item, indent, 0)}`;
     return `${keyText}${keysOf(item).length > 0 ? `\n${innerIndent}` : ' '}${renderValue(item, innerIndent, indent.length + keyText.length + 1)}`;
@@ -58,7 +58,7 @@ function compareNaturally(a: string, b: string): number {
   return Number(left) - Number(right) || left.length - right.length || codeUnitOrder;
 }
 
-function scalar(text: string, indent: string, column: number): string {
+function renderString(text: string, indent: string, column: number): string {
   const isMultiline = text.includes('\n');
   if (unprintable.test(text) || (isMultiline && / (\n|$)/.test(text)) || looksLikeNonString(text))
     return foldLines(doubleQuoted(text).split(/(?<! |^") (?!"$)/), indent, column);
@@ -71,11 +71,11 @@ function scalar(text: string, indent: string, column: number): string {
 }
 
 export function looksLikeNonString(text: string): boolean {
-  return nonStringPatterns.some((type) => type.test(text));
+  return nonStringPatterns.some((pattern) => pattern.test(text));
 }
 
-/** `special` matches the characters to escape. */
-export function doubleQuoted(text: string, special: RegExp = needsEscape): string {
+/** `escapePattern` matches the characters to escape. */
+export function doubleQuoted(text: string, escapePattern: RegExp = needsEscape): string {
   const hexEscape = (character: string) => {
     const hex = (character.codePointAt(0) ?? 0).toString(16).toUpperCase();
     return hex.length <= 2
@@ -84,7 +84,7 @@ export function doubleQuoted(text: string, special: RegExp = needsEscape): strin
         ? `u${hex.padStart(4, '0')}`
         : `U${hex.padStart(8, '0')}`;
   };
-  return `"${text.replace(special, (character) => `\\${escapes.get(character) ?? hexEscape(character)}`)}"`;
+  return `"${text.replace(escapePattern, (character) => `\\${escapes.get(character) ?? hexEscape(character)}`)}"`;
 }
 
 function foldLines([firstWord = '', ...words]: readonly string[], indent: string, startColumn: number): string {

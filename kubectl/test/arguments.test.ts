@@ -1,4 +1,4 @@
-import { columns, terminalLine } from '@kubelab/terminal';
+import { columns, renderLine } from '@kubelab/terminal';
 import t from 'tap';
 import { Arguments } from '../src/arguments.js';
 import { describeSecret } from '../src/describe/config.js';
@@ -75,7 +75,7 @@ t.test('control characters in objects and events are displayed escaped', async (
     labelLines({ name: 'a', annotations: { note: 'a\u001bb' } }),
     eventLines([event], 0),
   ]);
-  const displayedText = terminalLine(lines.join('\n'));
+  const displayedText = renderLine(lines.join('\n'));
   for (const text of ['note: a^[b', '^[[2J^[]0;title\\u0007']) t.match(displayedText, text);
   t.notMatch(displayedText, '\u001b');
 });

@@ -15,15 +15,15 @@ export function createClusterTimers(realTimers: Timers): ClusterTimers {
   let isStopped = false;
   const startTimer = (schedule: (untrack: () => void) => Timer): Timer => {
     if (isStopped) return { cancel: () => {} };
-    const timer: Timer = schedule(() => activeTimers.delete(tracked));
-    const tracked: Timer = {
+    const timer: Timer = schedule(() => activeTimers.delete(trackedTimer));
+    const trackedTimer: Timer = {
       cancel: () => {
-        activeTimers.delete(tracked);
+        activeTimers.delete(trackedTimer);
         timer.cancel();
       },
     };
-    activeTimers.add(tracked);
-    return tracked;
+    activeTimers.add(trackedTimer);
+    return trackedTimer;
   };
   const untrackThenCall =
     (callback: () => void, untrack: () => void): (() => void) =>

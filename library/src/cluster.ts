@@ -12,7 +12,7 @@ import { controllers, nodeMonitorGraceMsDefault, startControllerManager } from '
 import { openSoloStore } from '@kubelab/etcd-raft/solo';
 import type { RunningHollowKubelet } from '@kubelab/kubelet/hollow';
 import { groups } from '@kubelab/pki';
-import { generateSigningKeyPem, type ServiceAccountKeys, serviceAccountKeys } from '@kubelab/pki/tokens';
+import { generateSigningKeyPem, type ServiceAccountKeys, parseServiceAccountKeys } from '@kubelab/pki/tokens';
 import { startScheduler } from '@kubelab/scheduler';
 import type { Store } from '@kubelab/store';
 import { createTelemetry } from '@kubelab/telemetry';
@@ -28,7 +28,7 @@ import { adminUser, Credentials } from './kubeconfigs.js';
 import { readCrds, readManifests, type SourcedObject } from './manifest-files.js';
 import type { ComponentConfigFactory } from './nodes.js';
 import { type CheckedOptions, checkOptions, checkUser, type StartOptions } from './options.js';
-import { type ClaimSubnet, type Subnet, takeSubnet } from './subnets.js';
+import { type ClaimSubnet, type Subnet, reserveSubnet } from './subnets.js';
 
 const host = '127.0.0.1';
 const readyPollMs = 2;
@@ -73,17 +73,17 @@ export function checkStartOptions(options: StartOptions): CheckedOptions {
 export async function runCluster(environment: Host, options: CheckedOptions): Promise<Cluster> {
   const { world, directory } = environment;
   const runningComponents: RunningComponent[] = [];
-  const subnet = await takeSubnet(world, environment.claimSubnet);
-  let stopped: Promise<void> | undefined;
+  const subnet = await reserveSubnet(world, environment.claimSubnet);
+  let stopPromise: Promise<void> | undefined;
   let controls: Controls | undefined;
   const requireRunning = () => {
     if (controls === undefined) throw new Error('the cluster has stopped');
     return controls;
   };
   const stopAll = async () => {
-    const settled = controls?.settled();
+    const readyToStop = controls?.prepareToStop();
     controls = undefined;
-    await settled;
+    await readyToStop;
     // Stops in reverse order, because nodes and controllers send their last requests to the apiserver. The
     // list is emptied, so that a stopped Cluster object does not keep its components in memory.
     const [apiserver, ...otherComponents] = runningComponents.splice(0);
@@ -94,8 +94,8 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
     environment.onReleased();
   };
   const stop = () => {
-    stopped ??= stopAll();
-    return stopped;
+    stopPromise ??= stopAll();
+    return stopPromise;
   };
   try {
     const warn = (text: string) => environment.writeLog(`kubelab: warning: ${text}\n`);
@@ -104,7 +104,7 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
       ...(await readManifests(world.disk, options.manifests, warn)),
     ];
     const credentials = await Credentials.create(world);
-    const tokenKeys = environment.apiserverOverrides?.tokenKeys ?? serviceAccountKeys(generateSigningKeyPem(), '');
+    const tokenKeys = environment.apiserverOverrides?.tokenKeys ?? parseServiceAccountKeys(generateSigningKeyPem(), '');
     const startup: StartupState = {
       ...environment,
       options,
@@ -116,8 +116,8 @@ export async function runCluster(environment: Host, options: CheckedOptions): Pr
       proxies: [],
     };
     const { server, ...internals } = await startControlPlane(startup);
-    const kubeconfigFor: Cluster['kubeconfigFor'] = async (who) =>
-      credentials.kubeconfig({ cluster: options.name, server, directory, ...checkUser(who) });
+    const kubeconfigFor: Cluster['kubeconfigFor'] = async (identity) =>
+      credentials.kubeconfig({ cluster: options.name, server, directory, ...checkUser(identity) });
     const kubeconfig = await kubeconfigFor(adminUser);
     await untilReady(startup);
     const tools = createApplyTools(startup, internals.handler);
@@ -272,7 +272,7 @@ interface Controls extends Pick<Cluster, 'setPodRules' | 'dashboardLink' | 'heal
    * Heals all faults and waits for a dashboard that is still starting, so that neither interferes with
    * shutdown.
    */
-  settled(): Promise<unknown>;
+  prepareToStop(): Promise<unknown>;
 }
 
 function createControls(
@@ -299,18 +299,18 @@ function createControls(
       await startup.faultObjects?.heal();
       await faults.heal();
     },
-    settled: () => Promise.allSettled([startup.faultObjects?.stop(), faults.heal(), dashboard]),
+    prepareToStop: () => Promise.allSettled([startup.faultObjects?.stop(), faults.heal(), dashboard]),
   };
 }
 
 async function addDashboard(startup: StartupState, server: string): Promise<{ link(): string }> {
-  const { startPage } = await import('./dashboard.js');
+  const { startEmbeddedDashboard } = await import('./dashboard.js');
   const components: Record<string, Address> = {};
   for (const name of startup.hostByComponent.keys()) {
     const component = findComponent(startup, name);
     if (component !== undefined) components[name] = component.address;
   }
-  const dashboard = await startPage({
+  const dashboard = await startEmbeddedDashboard({
     ...startup,
     componentConfig: componentConfigFactory(startup),
     server,

@@ -15,7 +15,7 @@ export interface EmbeddedDashboardOptions extends Pick<NodeOptions, 'world' | 'c
 }
 
 /** Starts the dashboard on free ports. `link()` returns a link that signs the administrator in. */
-export async function startPage(
+export async function startEmbeddedDashboard(
   options: EmbeddedDashboardOptions,
 ): Promise<RunningDashboard & { link(): string }> {
   const tls = await options.credentials.issue({ commonName: componentName, organizations: [groups.operators] }, [

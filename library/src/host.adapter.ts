@@ -19,7 +19,7 @@ const siteDirectory = fileURLToPath(new URL('../../../services/dashboard/dist/si
  * Implements startCluster() on Node.js, with optional internal overrides for the apiserver. This function is
  * separate from startCluster(), because the public type declarations must not import other packages.
  */
-export async function startAdaptedCluster(
+export async function startClusterWithOverrides(
   options: StartOptions,
   apiserverOverrides?: ApiserverOverrides,
 ): Promise<Cluster> {
@@ -37,7 +37,7 @@ export async function startAdaptedCluster(
     throw new NamedOptionError('directory', (name) => `${name} must be a writable directory: ${reason}`);
   });
   const { timers, cancelAll } = createClusterTimers(realWorld.timers);
-  const starting = runCluster(
+  const pendingCluster = runCluster(
     {
       world: {
         ...realWorld,
@@ -56,7 +56,7 @@ export async function startAdaptedCluster(
     },
     checkedOptions,
   );
-  return starting.catch((error: unknown) => {
+  return pendingCluster.catch((error: unknown) => {
     if (error instanceof NetworkError && error.code === 'addressInUse')
       throw new PortInUseError(checkedOptions.port, { cause: error });
     throw error;

@@ -157,12 +157,12 @@ export function checkOptions(options: StartOptions, controllerNames: readonly st
 }
 
 /** Checks a user of `Cluster.kubeconfigFor`. Throws ClusterOptionError. */
-export function checkUser(who: Parameters<Cluster['kubeconfigFor']>[0]): {
+export function checkUser(identity: Parameters<Cluster['kubeconfigFor']>[0]): {
   readonly user: string;
   readonly groups: readonly string[];
 } {
-  if (typeof who !== 'object' || who === null) throw invalidOption('who', '{ user, groups }', who);
-  const { user, groups = [] } = who;
+  if (typeof identity !== 'object' || identity === null) throw invalidOption('who', '{ user, groups }', identity);
+  const { user, groups = [] } = identity;
   const isName = (text: unknown) => typeof text === 'string' && /^\P{Cc}{1,253}$/u.test(text);
   if (!isName(user)) throw invalidOption('user', 'a string of 1 to 253 characters', user);
   if (!Array.isArray(groups) || groups.length > 64 || !groups.every(isName))
@@ -175,8 +175,8 @@ function checkControllers(value: boolean | readonly string[], validNames: readon
   if (value === false) return [];
   const expected = `names from ${validNames.join(', ')}`;
   if (!Array.isArray(value)) throw invalidOption('controllers', `true, false, or ${expected}`, value);
-  const unknown = value.find((name) => !validNames.includes(name));
-  if (unknown !== undefined) throw invalidOption('controllers', expected, unknown);
+  const unknownName = value.find((name) => !validNames.includes(name));
+  if (unknownName !== undefined) throw invalidOption('controllers', expected, unknownName);
   return value;
 }
 

@@ -1,5 +1,5 @@
 import type { Cluster } from './contract.js';
-import { startAdaptedCluster } from './host.adapter.js';
+import { startClusterWithOverrides } from './host.adapter.js';
 import type { StartOptions } from './options.js';
 
 /**
@@ -38,5 +38,5 @@ import type { StartOptions } from './options.js';
  *  @throws {ClusterTimeoutError} if the cluster is not ready within `readyTimeoutMs`
  */
 export function startCluster(options: StartOptions = {}): Promise<Cluster> {
-  return startAdaptedCluster(options);
+  return startClusterWithOverrides(options);
 }

@@ -21,10 +21,10 @@ t.test('faults in a cluster of startCluster()', async (t) => {
   config.loadFromString(cluster.kubeconfig.text);
   const coreApi = config.makeApiClient(CoreV1Api);
   const createSecret = (name: string) => coreApi.createNamespacedSecret({ namespace, body: { metadata: { name } } });
-  const selection = { kind: 'api', user: 'kubernetes-admin', resource: 'secrets' } as const;
+  const secretRequests = { kind: 'api', user: 'kubernetes-admin', resource: 'secrets' } as const;
 
   await t.test('the retry of a write whose response was lost finds the object', async (t) => {
-    const fault = await cluster.inject({ ...selection, effect: 'loseAnswer', count: 1 });
+    const fault = await cluster.inject({ ...secretRequests, effect: 'loseAnswer', count: 1 });
     await t.rejects(createSecret('lost'), { code: 'ECONNRESET' });
     await t.rejects(createSecret('lost'), { code: 409 });
     await fault.heal();
@@ -32,7 +32,7 @@ t.test('faults in a cluster of startCluster()', async (t) => {
   });
 
   await t.test('an informer misses an object while its watch is held, and lists again', async (t) => {
-    const fault = await cluster.inject({ ...selection, effect: 'holdWatch' });
+    const fault = await cluster.inject({ ...secretRequests, effect: 'holdWatch' });
     const informer = makeInformer(config, '/api/v1/namespaces/default/secrets', () =>
       coreApi.listNamespacedSecret({ namespace }),
     );
@@ -50,23 +50,23 @@ t.test('faults in a cluster of startCluster()', async (t) => {
   });
 
   await t.test('a fault ends after its duration', async (t) => {
-    await cluster.inject({ ...selection, effect: 'delay', delayMs: 600_000, durationMs: 100 });
+    await cluster.inject({ ...secretRequests, effect: 'delay', delayMs: 600_000, durationMs: 100 });
     await t.resolves(createSecret('late'));
   });
 
   await t.test('invalid faults are refused, and ineffective ones get a warning', async (t) => {
     const invalidFaults: readonly [Fault, RegExp][] = [
-      [{ ...selection, effect: 'fail', code: 409, verbs: ['get'] }, /^fault\.verbs/],
+      [{ ...secretRequests, effect: 'fail', code: 409, verbs: ['get'] }, /^fault\.verbs/],
       [{ kind: 'podPartition', from: { selector: 'a b' }, to: { name: 'b' } }, /^fault\.from\.selector/],
     ];
     for (const [fault, message] of invalidFaults)
       await t.rejects(cluster.inject(fault), { name: 'ClusterOptionError', message });
-    const misspelledFault = await cluster.inject({ ...selection, effect: 'loseAnswer', resource: 'secret' });
+    const misspelledFault = await cluster.inject({ ...secretRequests, effect: 'loseAnswer', resource: 'secret' });
     t.match(misspelledFault.warnings, [/^secret is no built-in or custom resource/]);
   });
 
   await t.test('network faults affect traffic between pods through a Service', (t) =>
-    testPods(t, cluster, coreApi),
+    testPodNetworkFaults(t, cluster, coreApi),
   );
 });
 
@@ -74,7 +74,7 @@ t.test('faults in a cluster of startCluster()', async (t) => {
  * Tests partitions and delays between two pods. The test process acts as the pod "client" by connecting from
  * that pod's IP.
  */
-async function testPods(t: Test, cluster: Cluster, coreApi: CoreV1Api): Promise<void> {
+async function testPodNetworkFaults(t: Test, cluster: Cluster, coreApi: CoreV1Api): Promise<void> {
   const clientToServer = { from: { name: 'client' }, to: { selector: 'app=server' } };
   const earlyPartition = await cluster.inject({ kind: 'podPartition', ...clientToServer });
   t.match(earlyPartition.warnings, [
@@ -132,10 +132,10 @@ async function testPods(t: Test, cluster: Cluster, coreApi: CoreV1Api): Promise<
   t.strictSame([reversePartition.hits, delayFault.hits], [0, 1]);
   await reversePartition.heal();
 
-  const udp = createSocket('udp4').bind(0, localAddress);
-  t.teardown(() => udp.close());
-  const startedMs = performance.now();
-  udp.send('ping', port, host);
-  await once(udp, 'message');
-  t.ok(performance.now() - startedMs > 150, 'datagrams are delayed in both directions');
+  const udpSocket = createSocket('udp4').bind(0, localAddress);
+  t.teardown(() => udpSocket.close());
+  const startedAtMs = performance.now();
+  udpSocket.send('ping', port, host);
+  await once(udpSocket, 'message');
+  t.ok(performance.now() - startedAtMs > 150, 'datagrams are delayed in both directions');
 }

@@ -31,7 +31,7 @@ function callApi(
   const [user] = kubeconfig.object.users;
   const decode = (data: string | undefined) => Buffer.from(data ?? '', 'base64');
   return new Promise((resolve, reject) => {
-    const sent = request(
+    const clientRequest = request(
       cluster.url + path,
       {
         method,
@@ -47,8 +47,8 @@ function callApi(
           .catch(reject);
       },
     );
-    sent.on('error', reject);
-    sent.end(body === undefined ? undefined : JSON.stringify(body));
+    clientRequest.on('error', reject);
+    clientRequest.end(body === undefined ? undefined : JSON.stringify(body));
   });
 }
 
@@ -115,7 +115,7 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
 t.test('a stopped cluster frees its memory, although its Cluster object is still referenced', async (t) => {
   setFlagsFromString('--expose-gc');
   const collectGarbage: () => void = runInNewContext('gc');
-  const usedBytes = async () => {
+  const measureUsedBytes = async () => {
     await new Promise((resolve) => setTimeout(resolve, 100));
     collectGarbage();
     const { heapUsed, arrayBuffers } = process.memoryUsage();
@@ -123,7 +123,7 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
   };
   const warmUpCluster = await startCluster(); // Loads the code before the measurement.
   await warmUpCluster.stop();
-  const baselineBytes = await usedBytes();
+  const baselineBytes = await measureUsedBytes();
   const cluster = await startCluster();
   for (let index = 0; index < 12; index += 1) {
     const metadata = { name: `large-${index}` };
@@ -131,11 +131,11 @@ t.test('a stopped cluster frees its memory, although its Cluster object is still
     const { code } = await callApi(cluster, 'POST', '/api/v1/namespaces/default/configmaps', { metadata, data });
     t.equal(code, 201);
   }
-  const bytesWhileRunning = (await usedBytes()) - baselineBytes;
+  const bytesWhileRunning = (await measureUsedBytes()) - baselineBytes;
   await cluster.stop();
   t.ok(bytesWhileRunning > 20_000_000, `${bytesWhileRunning} bytes while it ran`);
   // Sockets release their last buffers a few event loop iterations later.
-  const isMemoryFreed = async () => ((await usedBytes()) - baselineBytes < bytesWhileRunning / 4 ? true : undefined);
+  const isMemoryFreed = async () => ((await measureUsedBytes()) - baselineBytes < bytesWhileRunning / 4 ? true : undefined);
   t.ok(await eventually('the memory of the cluster is freed', isMemoryFreed));
   t.match(cluster.url, /^https:/);
 });
@@ -177,8 +177,8 @@ t.test('a user from kubeconfigFor() has only the permissions that RBAC grants', 
     (await callApi(cluster, 'GET', podsPath, undefined, janeKubeconfig)).code === 200 ? true : undefined,
   );
   t.equal((await callApi(cluster, 'DELETE', `${podsPath}/x`, undefined, janeKubeconfig)).code, 403);
-  const self = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-  t.match((await callApi(cluster, 'POST', self, {}, janeKubeconfig)).body, {
+  const selfReviewPath = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+  t.match((await callApi(cluster, 'POST', selfReviewPath, {}, janeKubeconfig)).body, {
     status: { userInfo: { username: 'jane: x' } },
   });
   await t.rejects(cluster.kubeconfigFor({ user: '' }), ClusterOptionError);

@@ -32,7 +32,7 @@ const crd = {
     ],
   },
 };
-const site = `apiVersion: example.com/v1
+const siteManifest = `apiVersion: example.com/v1
 kind: Site
 metadata: { name: home, namespace: shop }
 `;
@@ -51,7 +51,7 @@ function createProject(t: Test) {
     manifests: {
       // A file saved by Windows.
       '1-namespace.YAML': '\ufeffapiVersion: v1\r\nkind: Namespace\r\nmetadata:\r\n  name: shop\r\n',
-      '2-site.yml': `---\n${site}---\n`,
+      '2-site.yml': `---\n${siteManifest}---\n`,
     },
     'pod.yaml': `apiVersion: v1
 kind: Pod
@@ -106,23 +106,23 @@ t.test('CRDs and manifests exist when startCluster() resolves', async (t) => {
 });
 
 t.test('a path without CRDs causes a warning, and the cluster starts', async (t) => {
-  const written = t.capture(process.stderr, 'write');
+  const stderrWrites = t.capture(process.stderr, 'write');
   const cluster = await startCluster({ ...withoutScheduler, crds: [createProject(t)('manifests')] });
   await cluster.stop();
-  t.match(written.args().join(), /crds names '.*manifests', which has no CustomResourceDefinition/);
+  t.match(stderrWrites.args().join(), /crds names '.*manifests', which has no CustomResourceDefinition/);
 });
 
 t.test('if the API refuses an object, the error names it and its file, and the cluster stops', async (t) => {
   const pathOf = createProject(t);
   const serverCountBefore = process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length;
-  const starting = startCluster({ ...withoutScheduler, manifests: [pathOf('manifests')] });
-  await t.rejects(starting, {
+  const pendingCluster = startCluster({ ...withoutScheduler, manifests: [pathOf('manifests')] });
+  await t.rejects(pendingCluster, {
     name: 'ManifestError',
     code: 404,
     reason: 'NotFound',
     file: pathOf('manifests/2-site.yml'),
   });
-  t.ok(await starting.catch((error: unknown) => error instanceof ManifestError));
+  t.ok(await pendingCluster.catch((error: unknown) => error instanceof ManifestError));
   t.equal(process.getActiveResourcesInfo().filter((kind) => kind === 'TCPServerWrap').length, serverCountBefore);
 });
 
@@ -178,8 +178,8 @@ t.test('keys without a value and wrong types are handled as in `kubectl apply`',
   t.teardown(() => cluster.stop());
   const config = new KubeConfig();
   config.loadFromString(cluster.kubeconfig.text);
-  const stored = await KubernetesObjectApi.makeApiClient(config).read(object);
-  t.strictSame(propertiesOf(stored).spec, { owner: null, labels: { d: 'e' }, ports: [{}] });
+  const storedSite = await KubernetesObjectApi.makeApiClient(config).read(object);
+  t.strictSame(propertiesOf(storedSite).spec, { owner: null, labels: { d: 'e' }, ports: [{}] });
 
   const mistypedConfigMap = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { port: 80 } };
   await t.rejects(startCluster({ ...withoutScheduler, manifests: [mistypedConfigMap] }), {

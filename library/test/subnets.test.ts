@@ -3,32 +3,32 @@ import { subnetClaimAddress } from '@kubelab/topology';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { startCluster } from '../src/index.js';
-import { takeSubnet } from '../src/subnets.js';
+import { reserveSubnet } from '../src/subnets.js';
 
 const { random } = createRealWorld({ host: 'test' });
 
 t.test(
   'each cluster gets a different subnet until all 31 are taken, and then subnets are shared',
   async (t) => {
-    const taken = new Set<string>();
+    const claimedHosts = new Set<string>();
     const claimSubnet = async ({ host }: { host: string }) => {
-      if (taken.has(host)) return undefined;
-      taken.add(host);
-      return () => void taken.delete(host);
+      if (claimedHosts.has(host)) return undefined;
+      claimedHosts.add(host);
+      return () => void claimedHosts.delete(host);
     };
     const subnets = [];
-    for (let count = 0; count < 31; count += 1) subnets.push(await takeSubnet({ random }, claimSubnet));
+    for (let count = 0; count < 31; count += 1) subnets.push(await reserveSubnet({ random }, claimSubnet));
     t.equal(new Set(subnets.map((subnet) => subnet.podCidr(1))).size, 31);
-    const shared = await takeSubnet({ random }, claimSubnet);
-    shared.release();
-    t.equal(taken.size, 31, 'releasing a shared subnet keeps the claim of the first cluster');
+    const sharedSubnet = await reserveSubnet({ random }, claimSubnet);
+    sharedSubnet.release();
+    t.equal(claimedHosts.size, 31, 'releasing a shared subnet keeps the claim of the first cluster');
     subnets[5]?.release();
-    t.equal((await takeSubnet({ random }, claimSubnet)).podCidr(1), subnets[5]?.podCidr(1));
+    t.equal((await reserveSubnet({ random }, claimSubnet)).podCidr(1), subnets[5]?.podCidr(1));
   },
 );
 
 t.test('an embedded cluster claims its subnet until it stops', async (t) => {
-  const unclaimedAddresses = async () => {
+  const findUnclaimedHosts = async () => {
     const canListen = (host: string, port: number) =>
       new Promise<boolean>((resolve) => {
         const server = createServer();
@@ -39,13 +39,13 @@ t.test('an embedded cluster claims its subnet until it stops', async (t) => {
     const results = await Promise.all(addresses.map(({ host, port }) => canListen(host, port)));
     return addresses.filter((_, index) => results[index]).map(({ host }) => host);
   };
-  const freeBefore = await unclaimedAddresses();
+  const freeBefore = await findUnclaimedHosts();
   const cluster = await startCluster();
-  const freeWhileRunning = await unclaimedAddresses();
+  const freeWhileRunning = await findUnclaimedHosts();
   // Other clusters may start and stop at the same time.
-  const taken = freeBefore.filter((host) => !freeWhileRunning.includes(host));
-  t.ok(taken.length > 0);
+  const claimedHosts = freeBefore.filter((host) => !freeWhileRunning.includes(host));
+  t.ok(claimedHosts.length > 0);
   await cluster.stop();
-  const freeAfter = await unclaimedAddresses();
-  t.ok(taken.some((host) => freeAfter.includes(host)));
+  const freeAfter = await findUnclaimedHosts();
+  t.ok(claimedHosts.some((host) => freeAfter.includes(host)));
 });

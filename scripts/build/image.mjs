@@ -26,7 +26,7 @@ const extraFiles = [
 /** This package contains native code, so it cannot be bundled and is copied from node_modules instead. */
 const nativePackage = 'lmdb';
 /** Parts of packages that are only needed to build them. */
-const unused = /\/lmdb\/(dependencies|src)$|\.map$|\.d\.c?ts$|\/node_modules\/\.bin$|\.musl\.node$/;
+const buildOnlyPattern = /\/lmdb\/(dependencies|src)$|\.map$|\.d\.c?ts$|\/node_modules\/\.bin$|\.musl\.node$/;
 
 await import('./cluster.mjs');
 const { componentKinds } = await importSource('packages/topology/src/index.ts');
@@ -35,7 +35,7 @@ await Promise.all([import('./tab.mjs'), ...cachedPrograms.map(writeCodeCache)]);
 const cacheFiles = matchFiles(cachedPrograms.map((name) => `dist/${name}/*.cache`));
 for (const path of [...matchFiles(files), ...extraFiles, ...cacheFiles]) copyToOutput(path);
 for (const path of findPackageFolders(nativePackage))
-  cpSync(join(root, path), join(outputFolder, path), { recursive: true, filter: (source) => !unused.test(source) });
+  cpSync(join(root, path), join(outputFolder, path), { recursive: true, filter: (source) => !buildOnlyPattern.test(source) });
 const { containerStart } = await importSource('cli/src/features/compose/start-script.ts');
 writeFileSync(join(outputFolder, 'start'), containerStart(), { mode: 0o755 });
 

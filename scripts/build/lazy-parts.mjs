@@ -37,8 +37,8 @@ export function lazyParts(paths) {
       return paths.includes(id) ? lazyProxySource(id) : null;
     },
     buildEnd(error) {
-      const unknown = paths.find((path) => this.getModuleInfo(path) === null);
-      if (!error && unknown !== undefined) throw new Error(`the worker does not import ${unknown}`);
+      const unimportedPath = paths.find((path) => this.getModuleInfo(path) === null);
+      if (!error && unimportedPath !== undefined) throw new Error(`the worker does not import ${unimportedPath}`);
     },
     renderChunk(code, { fileName, isEntry }) {
       // The bundler turns import() into a chain of then(), which atOnce() runs without waiting.

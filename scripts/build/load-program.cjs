@@ -94,17 +94,17 @@ function readCodeCache(path) {
 
 /** Several processes may write the same file, so it is replaced as a whole. */
 function saveCodeCache(script, path, { provisional }) {
-  const temporary = `${path}.${process.pid}`;
+  const tempPath = `${path}.${process.pid}`;
   try {
     accessSync(dirname(path), modes.W_OK);
     const code = withDefaultFlags(() => script.createCachedData());
     const trailer = Buffer.alloc(trailerBytes, provisional ? 1 : 0);
     trailer.writeUInt32LE(checksumOf(code));
-    writeFileSync(temporary, Buffer.concat([code, trailer]), { mode: 0o644 });
-    renameSync(temporary, path);
+    writeFileSync(tempPath, Buffer.concat([code, trailer]), { mode: 0o644 });
+    renameSync(tempPath, path);
   } catch {
     // The folder cannot be written, for example in a container. Later starts compile again.
-    rmSync(temporary, { force: true });
+    rmSync(tempPath, { force: true });
   }
 }
 

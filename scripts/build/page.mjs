@@ -8,7 +8,7 @@ import { licensesFile, collectLicenses } from './licenses.mjs';
 import { workspaceSources } from './sources.mjs';
 
 const dashboardFolder = join(root, 'services/dashboard');
-const site = join(dashboardFolder, 'dist/site');
+const siteFolder = join(dashboardFolder, 'dist/site');
 const inputsRecordPath = join(dashboardFolder, 'dist/site.modules');
 /**
  * All files in these folders count as build inputs, because Vite's module list misses imported style sheets
@@ -23,7 +23,7 @@ function listFiles(folder) {
 }
 
 function isUpToDate() {
-  if (!existsSync(join(site, 'index.html')) || !inputsAreUnchanged(inputsRecordPath)) return false;
+  if (!existsSync(join(siteFolder, 'index.html')) || !inputsAreUnchanged(inputsRecordPath)) return false;
   const recordedPaths = new Set(readRecordedInputs(inputsRecordPath));
   return sourceFiles.every((path) => recordedPaths.has(path));
 }
@@ -37,8 +37,8 @@ async function buildDashboard() {
     configLoader: 'native',
     plugins: [workspaceSources, collectInputs(inputs)],
   });
-  writeFileSync(join(site, licensesFile), collectLicenses(output.flatMap(({ moduleIds = [] }) => moduleIds)));
-  for (const path of listFiles(site).filter((file) => !file.endsWith('.woff2'))) {
+  writeFileSync(join(siteFolder, licensesFile), collectLicenses(output.flatMap(({ moduleIds = [] }) => moduleIds)));
+  for (const path of listFiles(siteFolder).filter((file) => !file.endsWith('.woff2'))) {
     const bytes = readFileSync(path);
     // Higher qualities cost seconds of each first start, and the dashboard is usually served over loopback.
     const params = { [constants.BROTLI_PARAM_QUALITY]: 6, [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length };

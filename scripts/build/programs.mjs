@@ -22,7 +22,7 @@ import { compiledPath, importSource, sourcePath, typescript, workspaceSources } 
 
 const { componentKinds, descriptions } = await importSource('packages/topology/src/index.ts');
 const outputFolder = join(root, 'dist');
-const stacks = join(root, 'scripts/build/stacks.mjs');
+const stacksModule = join(root, 'scripts/build/stacks.mjs');
 const loaderFile = 'load-program.cjs';
 
 const programs = {
@@ -43,8 +43,8 @@ const programs = {
  * Each of these contains a whole control plane. They share one bundle, dist/kubelab, so that a change of a
  * service is not bundled three more times.
  */
-const withControlPlane = ['kubelab', 'envtest-apiserver', 'library'];
-const bundleOf = (name) => (withControlPlane.includes(name) ? 'kubelab' : name);
+const controlPlanePrograms = ['kubelab', 'envtest-apiserver', 'library'];
+const bundleOf = (name) => (controlPlanePrograms.includes(name) ? 'kubelab' : name);
 const bundles = [...new Set(Object.keys(programs).map(bundleOf))];
 const programsIn = (bundle) => Object.keys(programs).filter((name) => bundleOf(name) === bundle);
 
@@ -55,7 +55,7 @@ const programsIn = (bundle) => Object.keys(programs).filter((name) => bundleOf(n
 const commonJsBundles = new Set([...componentKinds, 'kubelab']);
 
 /** See limitInlining() in load-program.cjs. */
-const withLimitedInlining = ['apiserver', 'etcd-raft'];
+const limitedInliningPrograms = ['apiserver', 'etcd-raft'];
 
 /**
  * Returns the source of `dist/NAME.mjs`, which loads a CommonJS bundle. The library skips load-program.cjs,
@@ -66,7 +66,7 @@ function wrapperModuleSource({ name, fileName, exports }) {
   const body =
     name === 'library'
       ? [`export const { ${exports.join(', ')} } = ${requireStatement}`]
-      : [`require('./${loaderFile}')${withLimitedInlining.includes(name) ? '.limitInlining()' : ''};`, requireStatement];
+      : [`require('./${loaderFile}')${limitedInliningPrograms.includes(name) ? '.limitInlining()' : ''};`, requireStatement];
   const preamble = [
     "import { createRequire } from 'node:module';",
     'const require = createRequire(import.meta.url);',
@@ -81,7 +81,7 @@ function wrapperModuleSource({ name, fileName, exports }) {
 const entryPlugin = (name) => {
   const path = JSON.stringify(sourcePath(programs[name]));
   const code =
-    name === 'library' ? `export * from ${path};` : `import ${JSON.stringify(stacks)};\nimport ${path};`;
+    name === 'library' ? `export * from ${path};` : `import ${JSON.stringify(stacksModule)};\nimport ${path};`;
   const filter = { id: new RegExp(`^${name}$`) };
   return {
     name: `entry-${name}`,
@@ -92,7 +92,7 @@ const entryPlugin = (name) => {
 };
 
 const programsByPath = new Map(Object.entries(programs).map(([name, main]) => [join(root, main), name]));
-const siblingProgram = /new URL\('([^']+-main\.js)', import\.meta\.url\)/g;
+const siblingProgramPattern = /new URL\('([^']+-main\.js)', import\.meta\.url\)/g;
 
 const rootMark = 'project-root:';
 
@@ -106,20 +106,20 @@ const modulePathsPlugin = {
     filter: { id: /\.ts$/, code: 'import.meta.url' },
     handler(source, path) {
       const compiledFile = compiledPath(path);
-      const url = (projectPath) => `new URL(${JSON.stringify(rootMark + projectPath)}, import.meta.url)`;
+      const urlExpression = (projectPath) => `new URL(${JSON.stringify(rootMark + projectPath)}, import.meta.url)`;
       const code = source
-        .replaceAll(siblingProgram, (text, file) => {
+        .replaceAll(siblingProgramPattern, (text, file) => {
           const program = programsByPath.get(resolve(root, dirname(compiledFile), file));
-          return program === undefined ? text : url(`dist/${program}.mjs`);
+          return program === undefined ? text : urlExpression(`dist/${program}.mjs`);
         })
-        .replaceAll(/(?<!"project-root:[^"]+", )import\.meta\.url/g, `${url(compiledFile)}.href`);
+        .replaceAll(/(?<!"project-root:[^"]+", )import\.meta\.url/g, `${urlExpression(compiledFile)}.href`);
       return { code, map: null };
     },
   },
   renderChunk: (code, { fileName }) => ({
     code: code
       .replaceAll(rootMark, `${relative(dirname(join(outputFolder, fileName)), root)}/`)
-      .replaceAll(/[–’“”]/g, (character) => typographic[character]),
+      .replaceAll(/[–’“”]/g, (character) => asciiReplacements[character]),
     map: null,
   }),
 };
@@ -146,7 +146,7 @@ function buildLineTable(fileName) {
  * Latin-1. So such characters are escaped, except in licences, which must not change.
  */
 const latin1Options = { charset: 'ascii', comments: { legal: true, annotation: false, jsdoc: false } };
-const typographic = { '–': '-', '’': "'", '“': '"', '”': '"' };
+const asciiReplacements = { '–': '-', '’': "'", '“': '"', '”': '"' };
 
 function assertLatin1(fileName, code) {
   const [offendingText] = code.match(/[^\0-\xff].*/) ?? [];
@@ -196,10 +196,10 @@ const concurrentBundles = 3;
 
 async function buildAll(bundleNames) {
   const queue = bundleNames.values();
-  const work = async () => {
+  const runWorker = async () => {
     for (const name of queue) await build(name);
   };
-  await Promise.all(Array.from({ length: concurrentBundles }, work));
+  await Promise.all(Array.from({ length: concurrentBundles }, runWorker));
 }
 
 function modulesFile(name) {
@@ -214,10 +214,10 @@ function isUpToDate(bundle) {
 /** The texts of `kubectl explain` are plain CommonJS files, which programs load on demand. */
 function copyDescriptions() {
   const sourceFolder = join(root, 'packages/api/src/descriptions');
-  const to = join(root, 'packages/api/dist/src/descriptions');
-  mkdirSync(to, { recursive: true });
+  const targetFolder = join(root, 'packages/api/dist/src/descriptions');
+  mkdirSync(targetFolder, { recursive: true });
   for (const name of readdirSync(sourceFolder).filter((file) => file.endsWith('.cts'))) {
-    const target = join(to, name.replace(/cts$/, 'cjs'));
+    const target = join(targetFolder, name.replace(/cts$/, 'cjs'));
     // Replace the file atomically, because tests may be reading it.
     copyFileSync(join(sourceFolder, name), `${target}.new`);
     renameSync(`${target}.new`, target);
@@ -230,11 +230,11 @@ const expectedNames = new Set([...Object.keys(programs), loaderFile.split('.')[0
 for (const file of readdirSync(outputFolder))
   if (!expectedNames.has(file.split('.')[0])) rmSync(join(outputFolder, file), { recursive: true, force: true });
 copyFileSync(join(root, 'scripts/build', loaderFile), join(outputFolder, loaderFile));
-const stale = bundles.filter((name) => !isUpToDate(name));
-for (const name of stale.flatMap(programsIn)) {
+const staleBundles = bundles.filter((name) => !isUpToDate(name));
+for (const name of staleBundles.flatMap(programsIn)) {
   for (const file of [`${name}.modules`, name, `${name}.mjs.lines`, `${name}.mjs.map`])
     rmSync(join(outputFolder, file), { recursive: true, force: true });
 }
-await buildAll(stale);
+await buildAll(staleBundles);
 const bundledModules = bundles.flatMap((name) => readRecordedInputs(modulesFile(name)));
 writeFileSync(join(outputFolder, licensesFile), collectLicenses(bundledModules));

@@ -11,7 +11,7 @@ const root = fileURLToPath(new URL('..', distUrl));
  * The line tables that programs.mjs wrote, by bundle file. Each bundled line has two numbers: the index of
  * its source file, and its source line.
  */
-const tables = new Map();
+const lineTables = new Map();
 
 /** A file's table may be missing, for example if the file was rebuilt after this process started. */
 function readTable(file) {
@@ -22,9 +22,9 @@ function readTable(file) {
   }
 }
 
-function sourceOf(file, line) {
-  if (!tables.has(file)) tables.set(file, readTable(file));
-  const { files, lines } = tables.get(file);
+function toSourceLocation(file, line) {
+  if (!lineTables.has(file)) lineTables.set(file, readTable(file));
+  const { files, lines } = lineTables.get(file);
   const sourceLine = lines[2 * line - 1];
   return sourceLine > 0 ? `${join(root, files[lines[2 * line - 2]])}:${sourceLine}` : `${file}:${line}`;
 }
@@ -33,5 +33,5 @@ Error.prepareStackTrace = (error, frames) =>
   [String(error), ...frames.map((frame) => `    at ${frame}`)]
     .join('\n')
     .replaceAll(/(file:[^\s()]+\.[cm]js):(\d+):\d+/g, (location, file, line) =>
-      file.startsWith(distUrl.href) ? sourceOf(file, Number(line)) : location,
+      file.startsWith(distUrl.href) ? toSourceLocation(file, Number(line)) : location,
     );

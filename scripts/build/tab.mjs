@@ -12,10 +12,10 @@ import { licensesFile, collectLicenses } from './licenses.mjs';
 import { readWithoutTypes, typescript, workspaceSources } from './sources.mjs';
 
 const outputFolder = join(root, 'tab/dist/worker');
-const substituteOf = (name) => join(root, `tab/src/substitutes/${name}.ts`);
+const substitutePathOf = (name) => join(root, `tab/src/substitutes/${name}.ts`);
 const jqBinaryPattern = /jq-binary\.adapter\.ts$/;
 const stubPrefix = '\0stand-in:';
-const unloaded = 'unloaded';
+const unavailableModuleId = 'unloaded';
 /** Packages that need Node.js. */
 const replacedPackages = ['pino', 'ws', '@grpc/grpc-js', 'protobufjs'];
 /** Modules of kubelab that a simulated cluster imports and never uses. */
@@ -51,18 +51,18 @@ const lazyModules = [
   'tab/src/shell/kubelab.ts',
 ];
 
-const substitutes = {
+const substitutesPlugin = {
   name: 'substitutes',
   resolveId(id, _importer, { kind }) {
     // Dynamic imports are made to reject, because they take real time, which a deterministic simulation
     // cannot wait for.
-    if (kind === 'dynamic-import') return { id: unloaded, external: true };
-    if (id === 're2js') return substituteOf(id);
+    if (kind === 'dynamic-import') return { id: unavailableModuleId, external: true };
+    if (id === 're2js') return substitutePathOf(id);
     return isBuiltin(id) || replacedPackages.includes(id) ? stubPrefix + id.replace('node:', '') : null;
   },
   renderChunk: (code) =>
     code.replaceAll(
-      `import("${unloaded}")`,
+      `import("${unavailableModuleId}")`,
       "Promise.reject(new Error('this is not available in a browser tab'))",
     ),
   load: {
@@ -72,8 +72,8 @@ const substitutes = {
         const bytes = readFileSync(createRequire(id).resolve('jq-wasm/jq.wasm'), 'base64');
         return `export const jqBinary = () => Uint8Array.from(atob('${bytes}'), (byte) => byte.charCodeAt(0));`;
       }
-      if (id.startsWith(stubPrefix)) return stubModuleFor(id.slice(stubPrefix.length));
-      return throwingStubs(exportedNames(id));
+      if (id.startsWith(stubPrefix)) return generateStubModule(id.slice(stubPrefix.length));
+      return generateThrowingStubs(exportedNames(id));
     },
   },
 };
@@ -85,30 +85,30 @@ function exportedNames(path) {
   );
 }
 
-async function stubModuleFor(name) {
-  const path = substituteOf(name);
+async function generateStubModule(name) {
+  const path = substitutePathOf(name);
   const implementedNames = existsSync(path) ? exportedNames(path) : [];
   const missingNames = Object.keys(await import(name)).filter(
     (key) => /^\w+$/.test(key) && !implementedNames.includes(key),
   );
   const reexports =
     implementedNames.length === 0 ? '' : `export { ${implementedNames.join(', ')} } from ${JSON.stringify(path)};`;
-  return reexports + throwingStubs(missingNames, `${name}.`);
+  return reexports + generateThrowingStubs(missingNames, `${name}.`);
 }
 
-function throwingStubs(names, prefix = '') {
+function generateThrowingStubs(names, prefix = '') {
   const lines = names.map(
     (name) =>
       `const _${name} = /* @__PURE__ */ unavailable('${prefix}${name}'); export { _${name} as ${name} };`,
   );
-  return [`import { unavailable } from ${JSON.stringify(substituteOf('unavailable'))};`, ...lines].join('\n');
+  return [`import { unavailable } from ${JSON.stringify(substitutePathOf('unavailable'))};`, ...lines].join('\n');
 }
 
-const globalsModule = substituteOf('globals.adapter');
+const globalsModule = substitutePathOf('globals.adapter');
 const bundle = await rolldown({
   input: join(root, 'tab/src/worker-main.ts'),
   platform: 'browser',
-  plugins: [lazyParts(lazyModules.map((path) => join(root, path))), substitutes, workspaceSources],
+  plugins: [lazyParts(lazyModules.map((path) => join(root, path))), substitutesPlugin, workspaceSources],
   tsconfig: false,
   preserveEntrySignatures: false,
   checks: { bundlerTimings: false },
@@ -117,7 +117,7 @@ const bundle = await rolldown({
     target: 'es2023',
     define: { 'import.meta.url': 'self.location.href' },
     inject: {
-      Buffer: [substituteOf('buffer'), 'Buffer'],
+      Buffer: [substitutePathOf('buffer'), 'Buffer'],
       ...Object.fromEntries(
         ['process', 'setImmediate', 'clearImmediate'].map((name) => [name, [globalsModule, name]]),
       ),

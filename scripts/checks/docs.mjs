@@ -2,7 +2,7 @@
 // other files.
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { textFiles } from './text-files.mjs';
+import { listTextFiles } from './text-files.mjs';
 
 const manualIndex = 'docs/README.md';
 /** The pages that the manual's index must list. The course and the design decisions have separate indexes. */
@@ -14,10 +14,10 @@ const pagePathPattern =
 
 /** Yields `[path, line, message]`. */
 export function* findDocViolations(root) {
-  const files = textFiles(root);
+  const files = listTextFiles(root);
   for (const path of files) {
     const text = readFileSync(join(root, path), 'utf8');
-    const problems = [...findBrokenReferences(root, path, text), ...unknownNames({ root, files }, path, text)];
+    const problems = [...findBrokenReferences(root, path, text), ...findUnknownNames({ root, files }, path, text)];
     for (const [index, problem] of problems) yield [path, text.slice(0, index).split('\n').length, problem];
   }
   const indexedPages = linksOf(manualIndex, readFileSync(join(root, manualIndex), 'utf8')).map(
@@ -53,7 +53,7 @@ function* findBrokenReferences(root, path, text) {
  * Finds source files and identifiers that a Markdown page mentions but that do not exist. The changelog is
  * exempt, because it describes earlier versions.
  */
-function* unknownNames({ root, files }, page, text) {
+function* findUnknownNames({ root, files }, page, text) {
   if (!page.endsWith('.md') || page === 'CHANGELOG.md') return;
   const filesEndingWith = (path) => files.filter((file) => `/${file}`.endsWith(`/${path}`));
   for (const { 1: path, index } of text.matchAll(/`(?:\.\.\/)*([\w-]+\/[\w./-]+\.tsx?)`/g))

@@ -2,7 +2,7 @@
 // registry. Without `--no`, npx would run the package of whoever registers the name.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { textFiles } from './text-files.mjs';
+import { listTextFiles } from './text-files.mjs';
 
 const rules = [
   [
@@ -14,7 +14,7 @@ const rules = [
 
 /** Returns `[path, line, message]` for the files below `root`. */
 export function findNpxViolations(root) {
-  return textFiles(root).flatMap((path) => {
+  return listTextFiles(root).flatMap((path) => {
     const text = readFileSync(join(root, path), 'utf8');
     return rules.flatMap(([pattern, message]) =>
       [...text.matchAll(pattern)].map(({ index }) => [

@@ -108,8 +108,8 @@ const copiedHelperPattern =
 const violations = [];
 /** Texts of all files that are not tests, by path. */
 const sources = new Map();
-const nestedWorkspaces = ['packages', 'services'].flatMap((top) =>
-  readdirSync(join(root, top)).map((name) => `${top}/${name}`),
+const nestedWorkspaces = ['packages', 'services'].flatMap((parentFolder) =>
+  readdirSync(join(root, parentFolder)).map((name) => `${parentFolder}/${name}`),
 );
 const { workspaces } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 const topWorkspaces = workspaces.filter((name) => !name.includes('/'));
@@ -131,7 +131,7 @@ process.exit(violations.length === 0 ? 0 : 1);
 function checkWorkspace(workspace) {
   if (!existsSync(join(root, workspace, 'README.md')))
     report(`${workspace}/README.md`, 1, 'is missing: say what this is, in one page');
-  for (const path of sourceFiles(join(root, workspace))) {
+  for (const path of listSourceFiles(join(root, workspace))) {
     const name = relative(root, path);
     const lines = readFileSync(path, 'utf8').split('\n');
     if (name.endsWith('.cts')) {
@@ -150,7 +150,7 @@ function checkWorkspace(workspace) {
   }
 }
 
-function sourceFiles(folder) {
+function listSourceFiles(folder) {
   return readdirSync(folder, { withFileTypes: true, recursive: true })
     .map((file) => join(file.parentPath ?? file.path, file.name))
     .filter(
@@ -190,10 +190,10 @@ function checkImports(workspace, name, lines) {
 }
 
 function checkLayers(name, lines) {
-  const [source, folders] = Object.entries(layers).find(([path]) => name.startsWith(path)) ?? [];
-  if (source === undefined) return;
+  const [sourceRoot, folders] = Object.entries(layers).find(([path]) => name.startsWith(path)) ?? [];
+  if (sourceRoot === undefined) return;
   const layerOf = (path) => {
-    const [folder, nextSegment] = relative(source, path).split('/');
+    const [folder, nextSegment] = relative(sourceRoot, path).split('/');
     return [...folders, '.'].indexOf(nextSegment === undefined ? '.' : folder);
   };
   const importerLayer = layerOf(name);

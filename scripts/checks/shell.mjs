@@ -10,10 +10,10 @@ import { root } from '../prepare.mjs';
  */
 const skippedFolder = /^(\.|dist$|node_modules$)/;
 
-function scriptsBelow(folder) {
+function findShellScripts(folder) {
   return readdirSync(join(root, folder), { withFileTypes: true }).flatMap((file) => {
     const path = join(folder, file.name);
-    if (file.isDirectory()) return skippedFolder.test(file.name) ? [] : scriptsBelow(path);
+    if (file.isDirectory()) return skippedFolder.test(file.name) ? [] : findShellScripts(path);
     return file.name.endsWith('.sh') ? [path] : [];
   });
 }
@@ -23,7 +23,7 @@ const scripts = [
   ...readdirSync(join(root, '.ci'))
     .filter((name) => !name.endsWith('.md'))
     .map((name) => `.ci/${name}`),
-  ...scriptsBelow('.'),
+  ...findShellScripts('.'),
 ];
 const result = spawnSync('shellcheck', ['--external-sources', ...scripts], { cwd: root, stdio: 'inherit' });
 if (result.error !== undefined)

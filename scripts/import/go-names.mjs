@@ -25,10 +25,10 @@ function internalFieldEntries(structs, name) {
   const jsonNames = new Map(structs.get(name).map((field) => [field.name, field.json?.[0]]));
   return internalStruct.map(({ name: goName, json, kind }) => {
     const printedName = json?.[0] || goName;
-    const source = jsonNames.get(goName) ?? printedName;
-    const zero = zeroMarks[kind] ?? (nullableKinds.includes(kind) ? '?' : '0');
-    const hasSameName = source.slice(1) === printedName.slice(1);
-    return `${json?.includes('omitempty') ? '-' : zero}${printedName}${hasSameName ? '' : `=${source}`}`;
+    const jsonName = jsonNames.get(goName) ?? printedName;
+    const zeroMark = zeroMarks[kind] ?? (nullableKinds.includes(kind) ? '?' : '0');
+    const hasSameName = jsonName.slice(1) === printedName.slice(1);
+    return `${json?.includes('omitempty') ? '-' : zeroMark}${printedName}${hasSameName ? '' : `=${jsonName}`}`;
   });
 }
 

@@ -8,7 +8,7 @@ const readUint64 = (binary, offset) => binary.readUInt32LE(offset) + binary.read
  * Returns the location of a named section. The numbers are field offsets in the ELF64 file header and section
  * headers.
  */
-function section(binary, name) {
+function findElfSection(binary, name) {
   const headerOffsets = Array.from({ length: binary.readUInt16LE(60) }, (_, at) => readUint64(binary, 40) + at * 64);
   const nameTableOffset = readUint64(binary, headerOffsets[binary.readUInt16LE(62)] + 24);
   const headerOffset = headerOffsets.find((at) => {
@@ -19,7 +19,7 @@ function section(binary, name) {
 }
 
 /** Reads a string that is prefixed with its length, a varint of one or two bytes. */
-function textAt(binary, offset) {
+function stringAt(binary, offset) {
   const hasTwoByteLength = binary[offset] >= 128;
   const start = offset + (hasTwoByteLength ? 2 : 1);
   const end = start + (binary[offset] & 127) + (hasTwoByteLength ? binary[offset + 1] * 128 : 0);
@@ -31,14 +31,14 @@ function textAt(binary, offset) {
  * Go's JSON encoder. `json` has the parts of a field's tag: the name and the options.
  */
 export function readStructs(binary) {
-  const dataSection = section(binary, '.data.rel.ro');
+  const dataSection = findElfSection(binary, '.data.rel.ro');
   const dereference = (pointer) => readUint64(binary, pointer) - dataSection.address + dataSection.offset;
   const kindOf = (type) => binary[type + 23] & 31;
-  const nameAt = (offset) => textAt(binary, dataSection.offset + binary.readInt32LE(offset) + 1).text;
+  const nameAt = (offset) => stringAt(binary, dataSection.offset + binary.readInt32LE(offset) + 1).text;
   const fieldAt = (offset) => {
     const [flags, type] = [binary[dereference(offset)], dereference(offset + 8)];
-    const { text: name, end } = textAt(binary, dereference(offset) + 1);
-    const json = flags & 2 ? /json:"([^"]*)"/.exec(textAt(binary, end).text)?.[1].split(',') : undefined;
+    const { text: name, end } = stringAt(binary, dereference(offset) + 1);
+    const json = flags & 2 ? /json:"([^"]*)"/.exec(stringAt(binary, end).text)?.[1].split(',') : undefined;
     const kind = kindOf(type);
     if (flags & 8 && kind === goKinds.struct && !json?.[0] && name !== 'ObjectMeta') return fieldsOf(type);
     return { name, json, kind, typeName: nameAt(type + 40).replace(/^\*+/, '') };

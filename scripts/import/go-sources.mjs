@@ -5,12 +5,12 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 
 const folderPattern = String.raw`(\w+/v\d+|pkg/apis/(meta|apiextensions|apiregistration)/v1|pkg/version)`;
-const typeFile = new RegExp(`^${folderPattern}/(types|types_jsonschema|group_version|watch|register)\\.go$`);
+const typeFilePattern = new RegExp(`^${folderPattern}/(types|types_jsonschema|group_version|watch|register)\\.go$`);
 /**
  * Matches a field with an alpha or beta type. Such fields can be skipped, because they occur only inside
  * dropped fields.
  */
-const unstableField = /^[^`]*v\d+(alpha|beta)\d+\./;
+const unstableFieldPattern = /^[^`]*v\d+(alpha|beta)\d+\./;
 const outputBytesMax = 2 ** 26;
 
 export const shortName = (name) => name.slice(name.lastIndexOf('.') + 1);
@@ -33,7 +33,7 @@ export function readSources(folder, commits) {
   for (const [name, commit] of Object.entries(commits)) {
     const readGitOutput = (...args) => runGit(join(folder, name), ...args).toString();
     for (const path of readGitOutput('ls-tree', '-r', '--name-only', commit).split('\n'))
-      if (typeFile.test(path))
+      if (typeFilePattern.test(path))
         parseGoFile(sources, toOpenApiName(`k8s.io/${name}/${dirname(path)}`), readGitOutput('show', `${commit}:${path}`));
   }
   return sources;
@@ -54,7 +54,7 @@ function parseGoFile({ structs, aliases, groups }, packagePath, text) {
       struct = { markers, fields: [] };
       structs.set(`${packagePath}.${name}`, struct);
     } else if (name !== undefined) aliases.set(`${packagePath}.${name}`, qualify(type));
-    else if (line.includes('`') && !unstableField.test(line))
+    else if (line.includes('`') && !unstableFieldPattern.test(line))
       struct?.fields.push(parseField(line, markers, qualify));
     if (line.endsWith('}')) struct = undefined;
     markers = [];

@@ -24,10 +24,10 @@ const nonStringTypes = {
 };
 
 export function generateInterfaces(schema, resources) {
-  const stored = resources.filter(({ isStored }) => isStored).map(({ type }) => type);
+  const storedTypes = resources.filter(({ isStored }) => isStored).map(({ type }) => type);
   const kinds = [
-    ...stored.filter((type) => /\.(core|rbac)\./.test(type)),
-    ...stored.filter((type) => !skippedVersions.includes(type)),
+    ...storedTypes.filter((type) => /\.(core|rbac)\./.test(type)),
+    ...storedTypes.filter((type) => !skippedVersions.includes(type)),
     ...unstoredKinds,
   ];
   const interfaceNames = assignInterfaceNames(schema, kinds);

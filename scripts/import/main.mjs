@@ -11,7 +11,7 @@ import { hasCommit, readSources, shortName } from './go-sources.mjs';
 import { generateInterfaces } from './interfaces.mjs';
 import { buildMessageRows } from './protobuf.mjs';
 import { resourcesOf } from './resources.mjs';
-import { formatField, schemaOf, sortedFields, withHistory } from './schema.mjs';
+import { formatField, buildSchema, sortedFields, mergeVersions } from './schema.mjs';
 
 const [clonesFolder, programPath] = process.argv.slice(2);
 const inputs = JSON.parse(readFileSync(new URL('inputs.json', import.meta.url), 'utf8'));
@@ -26,14 +26,14 @@ function fail(message) {
  * Writes a generated file. packages/api/test/versions.test.ts verifies the checksum in the file's first line.
  */
 function writeGenerated(path, text) {
-  const sum = sha256(JSON.stringify(inputs) + text).slice(0, 16);
+  const checksum = sha256(JSON.stringify(inputs) + text).slice(0, 16);
   writeFileSync(
     join(root, path),
-    `// Made by \`npm run import\`. Not to be edited. Checksum: ${sum}\n${text}`,
+    `// Made by \`npm run import\`. Not to be edited. Checksum: ${checksum}\n${text}`,
   );
 }
 
-function table(name, rows) {
+function tableSource(name, rows) {
   const lines = rows.map(([key, text]) => `  '${key}':\n    '${text}',\n`);
   return `export const ${name}: Readonly<Record<string, string>> = {\n${lines.join('')}};\n`;
 }
@@ -67,10 +67,10 @@ const versions = Object.entries(inputs.commits).map(([name, commits]) => {
     if (!hasCommit(join(clonesFolder, repository), commit))
       fail(`${join(clonesFolder, repository)} lacks ${commit} of ${name}; clone or fetch kubernetes/${repository}`);
   const sources = readSources(clonesFolder, commits);
-  return { minor: Number(name.split('.')[1]), sources, schema: schemaOf(sources) };
+  return { minor: Number(name.split('.')[1]), sources, schema: buildSchema(sources) };
 });
 const [previousVersion, newestVersion] = versions.slice(-2);
-const schema = withHistory(versions);
+const schema = mergeVersions(versions);
 const resources = resourcesOf(newestVersion.sources).sort((a, b) => (a.row < b.row ? -1 : 1));
 const goNames = buildGoNameTables(schema, readStructs(apiserverBinary));
 const schemaRows = [...schema].map(([type, fields]) => [type, sortedFields(fields).map(formatField).join(';')]);
@@ -81,21 +81,21 @@ export const newestMinor = ${newestVersion.minor};
 /** The oldest version lacks these kinds, so each needs a row in features.ts. */
 export const lateKinds: readonly string[] = [
 ${lateKinds.map(({ type }) => `  '${shortName(type)}',\n`).join('')}];\n`,
-  schema: table('schema', schemaRows),
+  schema: tableSource('schema', schemaRows),
   resources: `export const resources: readonly string[] = [
 ${resources.map(({ row }) => `  '${row}',\n`).join('')}];\n`,
   types: generateInterfaces(schema, resources),
   'go-fields': `// Unset fields in Go's JSON: \`-omitted\` also if zero, \`+written\` as a zero value, \`?null\`.
-${table('goFields', [...schema].flatMap(unsetRow))}`,
-  'go-names': `${table('namedGoTypes', goNames.named)}
+${tableSource('goFields', [...schema].flatMap(unsetRow))}`,
+  'go-names': `${tableSource('namedGoTypes', goNames.named)}
 // \`GoName=jsonName\` after the zero value: ? null, " text, 0 number, ! false, + struct, - omitted.
-${table('internalGoFields', goNames.internal)}`,
+${tableSource('internalGoFields', goNames.internal)}`,
 };
 for (const [name, text] of Object.entries(generatedSources)) writeGenerated(`packages/api/src/generated/${name}.ts`, text);
 writeGenerated(
   'services/apiserver/src/protobuf/generated/messages.ts',
   `// \`1name:string 2^:Embedded 3list:[]T 4map:{T} 5pointer:*T\`
-${table('messages', buildMessageRows(newestVersion.sources, schema))}`,
+${tableSource('messages', buildMessageRows(newestVersion.sources, schema))}`,
 );
 printDifference(`new in 1.${newestVersion.minor}`, newestVersion, previousVersion);
 printDifference(`gone in 1.${newestVersion.minor}`, previousVersion, newestVersion);

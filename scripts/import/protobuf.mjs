@@ -3,7 +3,7 @@
 import { resolveType, shortName } from './go-sources.mjs';
 
 /** Lists that are wrapped in a message of their own. */
-const wrapped = ['ExtraValue', 'Verbs'];
+const wrappedListTypes = ['ExtraValue', 'Verbs'];
 
 /** Returns rows such as `['apps/v1.Deployment', '1metadata:ObjectMeta 2spec:DeploymentSpec']`. */
 export function buildMessageRows(sources, schema) {
@@ -23,7 +23,7 @@ export function buildMessageRows(sources, schema) {
 
 function formatField(sources, field, schemaFields = []) {
   const { protobuf } = field.tags;
-  const { prefix, name } = resolveType(sources, field.type, wrapped);
+  const { prefix, name } = resolveType(sources, field.type, wrappedListTypes);
   // A struct field that a later Kubernetes version added counts as a pointer, so that earlier versions do not
   // write it as an empty message.
   const isAddedStruct = schemaFields.some(({ name, since, inner }) => name === field.name && since && inner);

@@ -6,7 +6,7 @@ const readWriteVerbs = 'get,patch,update';
 const connectSubresource = (name, options) => `${name}:connect:-/v1/${options}Options`;
 
 /** Verbs and subresources that kube-apiserver defines in code, and that the markers do not show. */
-const unmarked = {
+const overrides = {
   Binding: { verbs: ['create'] },
   ComponentStatus: { verbs: ['get', 'list'] },
   // The status of a CSINode belongs to an alpha feature.
@@ -48,7 +48,7 @@ function verbsOf(struct) {
 export function resourcesOf(sources) {
   return [...sources.structs].flatMap(([type, struct]) => {
     const kind = shortName(type);
-    const { verbs = verbsOf(struct), subresources = [], hasStatus = true } = unmarked[kind] ?? {};
+    const { verbs = verbsOf(struct), subresources = [], hasStatus = true } = overrides[kind] ?? {};
     if (verbs.length === 0) return [];
     const isStored = verbs.includes('watch');
     const subresourceNames = markerValues(struct, 'genclient:method').map((text) => /subresource=(\w+)/.exec(text)[1]);

@@ -41,15 +41,15 @@ function findDifferences(kind, cluster, readFormat) {
 
 for (const [version, { api: commit }] of Object.entries(commits)) {
   const cluster = { kubernetesVersion: api.parseVersion(version) };
-  const show = (name) => runGit(join(clonesFolder, 'api'), 'show', `${commit}:testdata/HEAD/${name}`);
-  const sampleFiles = show('').toString().split('\n');
+  const readSample = (name) => runGit(join(clonesFolder, 'api'), 'show', `${commit}:testdata/HEAD/${name}`);
+  const sampleFiles = readSample('').toString().split('\n');
   const sampleNameOf = ({ group, version, kind }) => `${group || 'core'}.${version}.${kind}`;
-  const served = api.groupVersions(cluster).flatMap(({ kinds }) => kinds);
-  const kinds = [...served, api.evictionKind, api.scaleKind, api.tokenRequestKind].filter((kind) =>
+  const servedKinds = api.groupVersions(cluster).flatMap(({ kinds }) => kinds);
+  const kinds = [...servedKinds, api.evictionKind, api.scaleKind, api.tokenRequestKind].filter((kind) =>
     sampleFiles.includes(`${sampleNameOf(kind)}.json`),
   );
   const differences = kinds.flatMap((kind) =>
-    findDifferences(kind, cluster, (format) => show(`${sampleNameOf(kind)}.${format}`)).map(
+    findDifferences(kind, cluster, (format) => readSample(`${sampleNameOf(kind)}.${format}`)).map(
       (difference) => `${sampleNameOf(kind)}: ${difference}`,
     ),
   );

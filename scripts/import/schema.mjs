@@ -3,7 +3,7 @@
 import { jsonFields, markerValues, resolveType, shortName } from './go-sources.mjs';
 import { resourcesOf } from './resources.mjs';
 
-const scalars = {
+const scalarTypes = {
   string: 'string',
   bool: 'boolean',
   int32: 'int32',
@@ -14,7 +14,7 @@ const scalars = {
   Quantity: 'quantity',
   IntOrString: 'intOrString',
 };
-const untyped = /\.(FieldsV1|RawExtension|JSON|JSONSchemaPropsOr\w+)$/;
+const untypedPattern = /\.(FieldsV1|RawExtension|JSON|JSONSchemaPropsOr\w+)$/;
 
 /** Types of requests and responses that belong to no resource. */
 const otherRoots = [
@@ -28,7 +28,7 @@ const otherRoots = [
 ];
 
 /** Returns the fields of each type that the API of one version uses. */
-export function schemaOf(sources) {
+export function buildSchema(sources) {
   const kinds = resourcesOf(sources).flatMap(({ type }) => [type, `${type}List`]);
   const typeNames = new Set([...kinds.filter((name) => sources.structs.has(name)), ...otherRoots]);
   const schema = new Map();
@@ -42,7 +42,7 @@ export function schemaOf(sources) {
 
 function toSchemaField(sources, field) {
   const { prefix, name } = resolveType(sources, field.type);
-  const scalar = untyped.test(name) ? 'any' : scalars[shortName(name)];
+  const scalar = untypedPattern.test(name) ? 'any' : scalarTypes[shortName(name)];
   const inner = scalar === undefined && name !== 'byte' ? name : undefined;
   const type = `${prefix.replaceAll('*', '')}${scalar ?? `@${name}`}`.replace('[]@byte', 'bytes');
   const isOptional = field.markers.includes('optional') || field.options.includes('omitempty');
@@ -93,7 +93,7 @@ const storedFormMinor = 36;
  * Combines the schemas of all versions, the oldest first. A field gets `since` if its type is older than the
  * field itself, and `requiredIn` if only some versions require it.
  */
-export function withHistory(versions) {
+export function mergeVersions(versions) {
   const newestSchema = versions.at(-1).schema;
   return new Map(
     [...newestSchema.keys()].sort().map((type) => {

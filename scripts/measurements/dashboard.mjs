@@ -64,9 +64,9 @@ async function measureFirstLoad() {
   const startedAtMs = performance.now();
   await page.goto(link);
   await page.locator('[data-component=etcd-raft-0]').waitFor();
-  const shownMs = performance.now() - startedAtMs;
+  const shownAfterMs = performance.now() - startedAtMs;
   console.log(
-    `first load: ${(bytes / 1024).toFixed(1)} KiB in ${requestCount} requests; components shown after ${shownMs.toFixed(0)} ms`,
+    `first load: ${(bytes / 1024).toFixed(1)} KiB in ${requestCount} requests; components shown after ${shownAfterMs.toFixed(0)} ms`,
   );
   return { context, page, devtools };
 }
@@ -98,15 +98,15 @@ await page.routeWebSocket('**/dashboard/live', (socket) => {
 await page.reload();
 await page.locator('[data-component=etcd-raft-0]').waitFor();
 await page.waitForTimeout(4_000);
-const sample = async () => {
+const takeSample = async () => {
   const framesDrawn = await page.locator('canvas').evaluate((canvas) => Number(Reflect.get(canvas, 'framesDrawn')));
   const { metrics } = await devtools.send('Performance.getMetrics');
   const busySeconds = metrics.find(({ name }) => name === 'TaskDuration')?.value ?? 0;
   return { drawn: framesDrawn, busyMs: busySeconds * 1_000, atMs: performance.now() };
 };
-const startSample = await sample();
+const startSample = await takeSample();
 await page.waitForTimeout(measuredMs);
-const endSample = await sample();
+const endSample = await takeSample();
 const seconds = (endSample.atMs - startSample.atMs) / 1_000;
 const frameCount = endSample.drawn - startSample.drawn;
 const displayedRate = await page.locator('.view-head .badge').first().textContent();

@@ -28,15 +28,15 @@ for (const name of Object.keys(results[0])) {
 }
 
 async function measure(browser) {
-  const system = await browser.newBrowserCDPSession();
+  const devtools = await browser.newBrowserCDPSession();
   site.requests.length = 0;
   const { page, readyMs } = await openSite(browser, '#/start?seed=1');
-  const started = await readUsage(system);
+  const startupUsage = await readUsage(devtools);
   await page.waitForTimeout(settleMs);
   const bytes = site.requests.reduce((sum, request) => sum + request.bytes, 0);
-  const usageBefore = await readUsage(system);
+  const usageBefore = await readUsage(devtools);
   await page.waitForTimeout(idleMs);
-  const usageAfter = await readUsage(system);
+  const usageAfter = await readUsage(devtools);
   const { moment } = JSON.parse(
     await page.evaluate(() => sessionStorage.getItem(`kubelab-moment:${location.pathname}`)),
   );
@@ -44,12 +44,12 @@ async function measure(browser) {
   // Rewrites the saved replay position to a later time, in microseconds.
   const laterPosition = moment.split('~').toSpliced(4, 2, replayedMinutes * 60e6, '');
   const replay = await openSite(browser, `#/?moment=${laterPosition.join('~')}`);
-  const replayUsage = await readUsage(system);
-  const { undoMs, reloadMs, megabytes } = await undoAndReload(replay.page, system);
+  const replayUsage = await readUsage(devtools);
+  const { undoMs, reloadMs, megabytes } = await undoAndReload(replay.page, devtools);
   return {
     'kB for the first view, with gzip': bytes / 1_000,
     's until the cluster is ready': readyMs / 1_000,
-    "s of the worker's thread until then": started.worker / 1_000,
+    "s of the worker's thread until then": startupUsage.worker / 1_000,
     "% of a core when idle: the worker's thread": (100 * (usageAfter.worker - usageBefore.worker)) / idleMs,
     '% of a core when idle: the whole tab, without animations': (100 * (usageAfter.all - usageBefore.all)) / idleMs,
     [`s to open a link to minute ${replayedMinutes}`]: replay.readyMs / 1_000,
@@ -60,7 +60,7 @@ async function measure(browser) {
   };
 }
 
-async function undoAndReload(page, system) {
+async function undoAndReload(page, devtools) {
   const clickButton = (name) => page.getByRole('button', { name }).first().click();
   await clickButton('Resume');
   await clickButton('Terminal');
@@ -71,20 +71,20 @@ async function undoAndReload(page, system) {
   }
   // Waits until the spare workers have caught up, as they would have in a real session.
   for (let busyMs = Number.POSITIVE_INFINITY; busyMs > 400; ) {
-    const usageBefore = await readUsage(system);
+    const usageBefore = await readUsage(devtools);
     await page.waitForTimeout(3_000);
-    busyMs = (await readUsage(system)).worker - usageBefore.worker;
+    busyMs = (await readUsage(devtools)).worker - usageBefore.worker;
   }
-  const { megabytes } = await readUsage(system);
-  const timed = async (action, resultSelector) => {
+  const { megabytes } = await readUsage(devtools);
+  const measureMs = async (action, resultSelector) => {
     const startedAtMs = performance.now();
     await action();
     await page.waitForFunction((selector) => document.querySelector(selector), resultSelector);
     return performance.now() - startedAtMs;
   };
-  const reloadMs = await timed(() => page.reload(), '.time-bar');
+  const reloadMs = await measureMs(() => page.reload(), '.time-bar');
   await clickButton('Rewind');
-  return { megabytes, reloadMs, undoMs: await timed(() => clickButton('Rewind to'), '.time-bar-paused') };
+  return { megabytes, reloadMs, undoMs: await measureMs(() => clickButton('Rewind to'), '.time-bar-paused') };
 }
 
 /**
@@ -99,13 +99,13 @@ async function openSite(browser, hash) {
   return { page, readyMs: await readyHandle.jsonValue() };
 }
 
-async function readUsage(system) {
-  const { processInfo } = await system.send('SystemInfo.getProcessInfo');
+async function readUsage(devtools) {
+  const { processInfo } = await devtools.send('SystemInfo.getProcessInfo');
   for (const { id, cpuTime } of processInfo.filter(({ type }) => type === 'renderer')) {
-    const threads = readdirSync(`/proc/${id}/task`).map((thread) =>
+    const threadStats = readdirSync(`/proc/${id}/task`).map((thread) =>
       readFileSync(`/proc/${id}/task/${thread}/stat`, 'utf8'),
     );
-    const ticks = threads
+    const ticks = threadStats
       .filter((stat) => /\((Dedicated|Shared)Worker/.test(stat))
       .flatMap((stat) => stat.split(') ')[1].split(' ').slice(11, 13).map(Number));
     if (ticks.length === 0) continue;

@@ -28,12 +28,12 @@ const allMutants = files
   )
   .map((mutant, id) => ({ id, ...mutant }));
 if (allMutants.length === 0) exitWithUsage(`no file with mutants matches "${pathFilter}"`);
-const sample = allMutants
+const sampledMutants = allMutants
   .sort((a, b) => a.rank - b.rank)
   .slice(0, sampleSize)
   .sort((a, b) => a.id - b.id);
 const modules = files.map(({ path, source, url }) => {
-  const mutants = sample.filter((mutant) => mutant.path === path);
+  const mutants = sampledMutants.filter((mutant) => mutant.path === path);
   return [url, compileWithSwitches(path, source, mutants)];
 });
 const testUrls = readAreaFiles('test', area.tests)
@@ -41,14 +41,14 @@ const testUrls = readAreaFiles('test', area.tests)
   .map(({ url }) => url);
 
 const verdictCounts = { killed: 0, survived: 0, uncovered: 0, stalled: 0 };
-const verdicts = testMutants(sample, { modules, testUrls }, area.omittedTests);
+const verdicts = testMutants(sampledMutants, { modules, testUrls }, area.omittedTests);
 for await (const { verdict, path, line, original, replacement } of verdicts) {
   verdictCounts[verdict] += 1;
   if (verdict !== 'killed')
     console.log(`${verdict} ${path}:${line}  ${abbreviate(original)}  →  ${abbreviate(replacement)}`);
 }
 const summary = Object.entries(verdictCounts).map(([verdict, count]) => `${count} ${verdict}`);
-console.log(`${sample.length} of ${allMutants.length} mutants, seed ${seed}: ${summary.join(', ')}`);
+console.log(`${sampledMutants.length} of ${allMutants.length} mutants, seed ${seed}: ${summary.join(', ')}`);
 
 /**
  * Returns a pseudo-random sort key for sampling. The key does not depend on other files, comments or

@@ -17,7 +17,7 @@ const swaps = new Map([...swapPairs, ...swapPairs.map((pair) => pair.toReversed(
 /**
  * Calls that are not mutated: logging does not affect behaviour, and assertions never fail in correct code.
  */
-const unmutatedCall = /\blog\.(debug|info|warn|error)$|^assertRaft$|^super$/;
+const unmutatedCallPattern = /\blog\.(debug|info|warn|error)$|^assertRaft$|^super$/;
 
 /** Returns the expressions to replace, as `{ start, end, line, original, replacement }`. */
 export function findMutants(file, source) {
@@ -26,7 +26,7 @@ export function findMutants(file, source) {
   const visit = (node) => {
     if (typeof node !== 'object' || node === null || node.type === 'TSLiteralType') return;
     const { callee } = node.type === 'ExpressionStatement' ? node.expression : node;
-    if (callee !== undefined && unmutatedCall.test(textOf(callee))) return;
+    if (callee !== undefined && unmutatedCallPattern.test(textOf(callee))) return;
     for (const [{ start, end }, replacement] of replacementsIn(node, textOf)) {
       const line = source.slice(0, start).split('\n').length;
       mutants.push({ start, end, line, original: source.slice(start, end), replacement });

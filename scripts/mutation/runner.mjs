@@ -3,7 +3,7 @@
 import { fork } from 'node:child_process';
 import { join } from 'node:path';
 import { root } from '../prepare.mjs';
-import { secondsOfProcess, sendSignal } from '../test-runner/process-tree.mjs';
+import { cpuSecondsOf, sendSignal } from '../test-runner/process-tree.mjs';
 import { testEnvironment } from '../test-runner/run-tests.mjs';
 
 const checkEveryMs = 100;
@@ -32,11 +32,11 @@ export class Runner {
    * inconclusive.
    */
   async request(request, cpuSecondsMax = 120) {
-    const startSeconds = secondsOfProcess(this.#child.pid);
-    const usedSeconds = () => secondsOfProcess(this.#child.pid) - startSeconds;
+    const startCpuSeconds = cpuSecondsOf(this.#child.pid);
+    const usedCpuSeconds = () => cpuSecondsOf(this.#child.pid) - startCpuSeconds;
     let [lastCpuSeconds, idleMs] = [0, 0];
     const timer = setInterval(() => {
-      const seconds = usedSeconds();
+      const seconds = usedCpuSeconds();
       idleMs += checkEveryMs;
       if (seconds > lastCpuSeconds + 0.1) [lastCpuSeconds, idleMs] = [seconds, 0];
       if (seconds > cpuSecondsMax) this.stop('failed');
@@ -47,7 +47,7 @@ export class Runner {
       this.#child.send(request);
     });
     clearInterval(timer);
-    return { cpuSeconds: usedSeconds(), ...result };
+    return { cpuSeconds: usedCpuSeconds(), ...result };
   }
 
   /** Kills the process and its children. A pending request gets `outcome`. */

@@ -14,7 +14,7 @@ const bytesMax = 1_000_000;
 const frameMsMin = 250;
 const sceneMsMax = 30_000;
 
-const scratch = mkdtempSync(join(tmpdir(), 'kubelab-film-'));
+const frameFolder = mkdtempSync(join(tmpdir(), 'kubelab-film-'));
 const site = await serveSite();
 const browser = await launchChromium();
 const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, colorScheme: 'dark' });
@@ -43,7 +43,7 @@ try {
 } finally {
   await browser.close();
   site.close();
-  rmSync(scratch, { recursive: true });
+  rmSync(frameFolder, { recursive: true });
 }
 if (statSync(outputPath).size > bytesMax) throw new Error(`${outputPath} has more than ${bytesMax} bytes`);
 
@@ -52,7 +52,7 @@ async function recordScene(isDone) {
   const startMs = await readClusterTimeMs();
   for (let nowMs = startMs; !(await isDone(nowMs - startMs)); ) {
     if (nowMs - startMs > sceneMsMax) throw new Error(`a scene did not end within ${sceneMsMax} ms`);
-    const path = join(scratch, `${frameArgs.length}.png`);
+    const path = join(frameFolder, `${frameArgs.length}.png`);
     // Crops out the time bar, because it would show the slow-motion speed.
     await page.screenshot({ path, clip: await page.locator('main').boundingBox() });
     while ((await readClusterTimeMs()) < nowMs + frameMsMin) await page.waitForTimeout(200);

@@ -27,7 +27,7 @@ const buildPodSpec = (script, cpu = '20m') => ({
     },
   ],
 });
-const workload = (kind, name, replicas, script) => ({
+const buildWorkload = (kind, name, replicas, script) => ({
   apiVersion: 'apps/v1',
   kind,
   metadata: { name },
@@ -40,9 +40,9 @@ const workload = (kind, name, replicas, script) => ({
 });
 const requestLogScript = 'while true; do i=$((i + 1)); echo "$(date +%T) GET /cart/$i 200"; sleep 0.5; done';
 const sampleObjects = [
-  workload('Deployment', 'web', 3, 'sleep 10000'),
-  workload('Deployment', 'crashing', 1, 'echo "no DATABASE_URL"; exit 3'),
-  workload('StatefulSet', 'db', 2, requestLogScript),
+  buildWorkload('Deployment', 'web', 3, 'sleep 10000'),
+  buildWorkload('Deployment', 'crashing', 1, 'echo "no DATABASE_URL"; exit 3'),
+  buildWorkload('StatefulSet', 'db', 2, requestLogScript),
   { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'too-big' }, spec: buildPodSpec('true', '500') },
 ];
 
@@ -50,7 +50,7 @@ const createOpener = (hash, selector) => async (page) => {
   await page.goto(`${origin}/${hash}`);
   await page.locator(selector).first().waitFor();
 };
-const trace = async (page) => {
+const showTrace = async (page) => {
   await createOpener('#/traces', 'h1')(page);
   await page.getByRole('button', { name: 'Trace a Deployment' }).click();
   await page.locator('.tree-span', { hasText: 'container start' }).first().waitFor();
@@ -107,9 +107,9 @@ const views = {
     runKubelab(['kill', 'leader']);
     await page.locator('.raft-events li').first().waitFor();
   },
-  trace,
+  trace: showTrace,
   sequence: async (page) => {
-    if (!page.url().includes('/traces/')) await trace(page);
+    if (!page.url().includes('/traces/')) await showTrace(page);
     await page.getByRole('button', { name: 'Sequence' }).click();
     await page.locator('.sequence-label').first().waitFor();
   },
@@ -195,11 +195,11 @@ async function convertToWebp(png) {
   return Buffer.from(await encoderPage.evaluate(encode, [png.toString('base64'), quality]), 'base64');
 }
 
-for (const [name, show] of Object.entries({ ...views, ...tabViews })) {
+for (const [name, prepareView] of Object.entries({ ...views, ...tabViews })) {
   if (!isSelected(name)) continue;
   for (const colorScheme of ['light', 'dark']) {
     await page.emulateMedia({ colorScheme });
-    if (colorScheme === 'light' || transientViews.includes(name)) await show(page);
+    if (colorScheme === 'light' || transientViews.includes(name)) await prepareView(page);
     await page.mouse.move(1, 1);
     await page.waitForTimeout(600);
     const png = await page.screenshot({ timeout: 60_000 });

@@ -62,11 +62,11 @@ export function testsForChange(graph, changedPaths) {
   const affectedFiles = graph.usersOf(paths);
   const isPackageOrService = (/** @type {string} */ path) => /^(packages|services)\//.test(path);
   const affectedByOtherChanges = graph.usersOf(paths.filter((path) => !isPackageOrService(path)));
-  const withCluster = graph.usersOf([bundles, 'sim/src/kubernetes/control-plane.ts']);
-  const workspaces = new Set(paths.map(workspaceOf));
+  const clusterDependents = graph.usersOf([bundles, 'sim/src/kubernetes/control-plane.ts']);
+  const changedWorkspaces = new Set(paths.map(workspaceOf));
   const shouldRunNow = (/** @type {string} */ test) =>
-    !withCluster.has(test) ||
-    workspaces.has(workspaceOf(test)) ||
+    !clusterDependents.has(test) ||
+    changedWorkspaces.has(workspaceOf(test)) ||
     (affectedByOtherChanges.has(test) && !(test.startsWith('e2e/') && affectedByOtherChanges.has(bundles)));
   const tests = testsOf(graph).filter((test) => affectedFiles.has(test));
   const long = tests.filter(isLong);
@@ -88,7 +88,7 @@ export function testsForChange(graph, changedPaths) {
 function affectedPaths(graph, path) {
   if (globalFiles.test(path)) return [...graph.files];
   if (/\.(tsx?|md|mjs)$/.test(path)) return [path];
-  const isReferenced = [...graph.usersOf([path])].some((user) => user.endsWith('.ts'));
+  const isReferenced = [...graph.usersOf([path])].some((dependent) => dependent.endsWith('.ts'));
   if (isReferenced && !/\/(package|tsconfig)\.json$/.test(path)) return [path];
   return [
     path,

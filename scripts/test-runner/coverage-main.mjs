@@ -11,9 +11,9 @@ import { platformAdvice } from './platform.mjs';
 const metrics = ['lines', 'branches', 'functions'];
 const tests = testsOf(new FileGraph(root)).filter((test) => !isLong(test) && !test.startsWith('e2e/'));
 const workspaces = [...new Set(tests.map(workspaceOf))];
-const selected = process.argv.slice(2).map((name) => name.replace(/\/$/, ''));
-const problem = selected.every((name) => workspaces.includes(name))
-  ? platformAdvice(process.platform, selected.length > 0)
+const selectedWorkspaces = process.argv.slice(2).map((name) => name.replace(/\/$/, ''));
+const problem = selectedWorkspaces.every((name) => workspaces.includes(name))
+  ? platformAdvice(process.platform, selectedWorkspaces.length > 0)
   : `usage: npm run coverage [-- WORKSPACE...]\n\nWorkspaces: ${workspaces.join(' ')}`;
 if (problem !== undefined) {
   console.error(problem);
@@ -21,7 +21,7 @@ if (problem !== undefined) {
 }
 
 prepare();
-const rows = (selected.length > 0 ? selected : workspaces).map(measureCoverage);
+const rows = (selectedWorkspaces.length > 0 ? selectedWorkspaces : workspaces).map(measureCoverage);
 console.log(
   [
     '',

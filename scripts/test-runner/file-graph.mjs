@@ -45,7 +45,7 @@ export class FileGraph {
       if (!isCode(file)) continue;
       const text = read(file);
       for (const path of [...importedPaths(file, text, packageExports), ...pathsInStrings(file, text)])
-        this.#addDependency(sourcesOf(path).find((source) => knownFiles.has(source)) ?? path, file);
+        this.#addDependency(candidateSources(path).find((source) => knownFiles.has(source)) ?? path, file);
     }
   }
 
@@ -58,14 +58,14 @@ export class FileGraph {
     const isBaseFolder = (/** @type {string} */ folder) =>
       ['packages', 'services'].includes(folder) || this.files.has(`${folder}/package.json`);
     const dependents = new Set([...paths, ...paths.flatMap(ancestorFolders).filter((folder) => !isBaseFolder(folder))]);
-    for (const path of dependents) for (const user of this.#users.get(path) ?? []) dependents.add(user);
+    for (const path of dependents) for (const dependent of this.#users.get(path) ?? []) dependents.add(dependent);
     return dependents;
   }
 
   /** @type {(used: string, user: string) => void} */
-  #addDependency(used, user) {
-    if (!this.#users.has(used)) this.#users.set(used, []);
-    this.#users.get(used)?.push(user);
+  #addDependency(dependency, dependent) {
+    if (!this.#users.has(dependency)) this.#users.set(dependency, []);
+    this.#users.get(dependency)?.push(dependent);
   }
 }
 
@@ -105,7 +105,7 @@ function exportedFiles(files, read) {
 }
 
 /** @type {(path: string) => string[]} */
-function sourcesOf(path) {
+function candidateSources(path) {
   const source = path.replace('/dist/', '/');
   return [path, source.replace(/js$/, 'ts'), source.replace(/js$/, 'tsx')];
 }
@@ -135,10 +135,10 @@ function importedPaths(file, text, packageExports) {
  */
 function pathsInStrings(file, text) {
   const folder = dirname(file.endsWith('.ts') ? compiledPathOf(file) : file);
-  const [strings, baseFolders] = isTestCode(file)
+  const [pathPattern, baseFolders] = isTestCode(file)
     ? [/(?<!from )(?:['`]|\}\/| )([\w.-]*[./][\w./-]*)(?=['` $])/g, [folder, workspaceOf(file), '']]
     : [/new URL\(['`]([\w./-]+)/g, [folder]];
-  const paths = [...text.matchAll(strings)].flatMap(([, name = '']) =>
+  const paths = [...text.matchAll(pathPattern)].flatMap(([, name = '']) =>
     baseFolders.map((base) => join(base, name).replace(/\/$/, '')),
   );
   const needsBundles =

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { root } from '../prepare.mjs';
-import { secondsOfProcess } from './process-tree.mjs';
+import { cpuSecondsOf } from './process-tree.mjs';
 
 /** How long to wait for a test file's handles to close before they count as leaked. */
 const closeTimeoutMs = 20_000;
@@ -19,7 +19,7 @@ const [limitSeconds, ...files] = process.argv.splice(2);
 const { default: t } = await import('tap');
 const originalPrototype = Object.getPrototypeOf(t);
 const initialResources = countOpenResources();
-let usedSeconds = 0;
+let previousCpuSeconds = 0;
 for (const file of files) {
   /** @type {import('tap').Test} */
   let test = t;
@@ -32,16 +32,16 @@ for (const file of files) {
   const leakedKinds = test.passing() ? await leakedResources() : [];
   if (leakedKinds.length > 0)
     process.stdout.write(`\nnot ok - the file left handles open: ${leakedKinds.join(', ')}\n`);
-  const totalCpuSeconds = secondsOfProcess(process.pid);
+  const totalCpuSeconds = cpuSecondsOf(process.pid);
   const { pass: passed, fail: failed } = test.counts;
   const result = {
     ok: test.passing() && leakedKinds.length === 0,
     passed,
     failed,
-    cpuSeconds: totalCpuSeconds - usedSeconds,
+    cpuSeconds: totalCpuSeconds - previousCpuSeconds,
   };
   process.stdout.write(`\n# end of file ${JSON.stringify(result)}\n`);
-  usedSeconds = totalCpuSeconds;
+  previousCpuSeconds = totalCpuSeconds;
   // The timers and servers of a failed file could disturb later files, so the remaining files run in a new
   // process.
   if (!result.ok) {

@@ -36,13 +36,13 @@ Runs all tests but the long ones, or those whose path has one of the words.
  * Tests that keep one thread busy for minutes. They are scheduled together, because tests that start whole
  * clusters would starve them of CPU.
  */
-const simulations = /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
+const simulationTests = /^e2e\/test\/(course|exercise-rules|first-steps|labs-in-tab|tab)\.long|^tab\/.*\.long/;
 /**
  * Tests that run in virtual time depend on no real timer, so CI runs them with the lowest priority. They must
  * not set tap timeouts. Two tests are excluded: page-server paces its simulation in real time, and only
  * `.ci/run --all` runs sim's cluster test.
  */
-const virtualTime = /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!page-server|cluster).*)\.long/;
+const virtualTimeTests = /^(e2e\/test\/course|(tab|sim|services\/history)\/test\/(?!page-server|cluster).*)\.long/;
 /** Enough memory for a job that runs two clusters, or a cluster and a browser. */
 const memoryPerJobBytes = 2 * 1024 ** 3;
 
@@ -53,7 +53,7 @@ const changedPaths = values.changed ? changesSince(words[0] ?? 'HEAD') : undefin
 const graph = new FileGraph(root, changedPaths);
 const { tests: candidates, notes } = changedPaths === undefined ? selectByWords() : selectByChange(changedPaths);
 const tests = candidates.filter(
-  (test) => values.time === undefined || virtualTime.test(test) === (values.time === 'virtual'),
+  (test) => values.time === undefined || virtualTimeTests.test(test) === (values.time === 'virtual'),
 );
 if (values.list) for (const test of tests) console.log(test);
 const failedFiles = values.list ? [] : await buildAndRun(tests);
@@ -64,10 +64,10 @@ process.exit(failedFiles.length === 0 ? 0 : 1);
 async function buildAndRun(tests) {
   compile();
   if (tests.length === 0) return [];
-  const users = graph.usersOf([bundles]);
-  const testsNeedingBundles = new Set(tests.filter((test) => users.has(test)).map(compiledPathOf));
+  const bundleDependents = graph.usersOf([bundles]);
+  const testsNeedingBundles = new Set(tests.filter((test) => bundleDependents.has(test)).map(compiledPathOf));
   const bundleBuild = testsNeedingBundles.size > 0 ? buildBundles() : undefined;
-  const orderedTests = new Set([...tests.filter((test) => simulations.test(test)), ...tests]);
+  const orderedTests = new Set([...tests.filter((test) => simulationTests.test(test)), ...tests]);
   const etcdUsers = graph.usersOf(['packages/store/test/etcd-process.ts', 'e2e/src/etcd.ts']);
   if (tests.some((test) => etcdUsers.has(test))) fetchEtcd();
   return runTests([...orderedTests].map(compiledPathOf), {
@@ -97,14 +97,14 @@ function selectByWords() {
   const isSkipped = (/** @type {string} */ test) => process.env.KUBELAB_BRIEF === '1' && isRedundant(test);
   if (words.length === 0)
     return { tests: allTests.filter((test) => matchesLongFlag(test) && !isSkipped(test)), notes: [] };
-  const selected = words.flatMap((word) => {
+  const selectedTests = words.flatMap((word) => {
     const matchingTests = allTests.filter((test) => test.includes(word) || compiledPathOf(test).includes(word));
     const runnableTests = word.includes('.long') ? matchingTests : matchingTests.filter(matchesLongFlag);
     if (runnableTests.length > 0) return runnableTests;
     const advice = matchingTests.length === 0 ? '' : `; some do ${values.long ? 'without' : 'with'} --long`;
     return fail(`no test matches ${word}${advice}`, 1);
   });
-  return { tests: [...new Set(selected)], notes: [] };
+  return { tests: [...new Set(selectedTests)], notes: [] };
 }
 
 /** @type {(changed: string[]) => { tests: string[], notes: string[] }} */
@@ -194,7 +194,7 @@ function sharedProcessKey(file) {
     ) ?? [];
   if (workspace === undefined || path.startsWith('runtime-suite/')) return undefined;
   const test = `${workspace}/test/${path}.ts`;
-  if (isLong(test) && !virtualTime.test(test)) return undefined;
+  if (isLong(test) && !virtualTimeTests.test(test)) return undefined;
   const source = readFileSync(join(root, test), 'utf8');
   return /^\/\/ Own process: /m.test(source) ? undefined : workspace;
 }

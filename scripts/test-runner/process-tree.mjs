@@ -5,7 +5,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const sampleMs = 500;
+const sampleIntervalMs = 500;
 const ticksPerSecond = 100;
 /** The time between SIGTERM and SIGKILL, in which a cluster removes its pods. */
 const graceMs = 15_000;
@@ -18,7 +18,7 @@ export class ProcessTree {
   #ancestors = new Map();
   /** @type {Map<number, Map<number, number>>} CPU seconds of daemons, by group leader and pid. */
   #daemonCpuByGroup = new Map();
-  #timer = setInterval(() => this.#sample(), sampleMs);
+  #timer = setInterval(() => this.#sample(), sampleIntervalMs);
 
   constructor() {
     for (const signal of stopSignals) process.on(signal, this.#onStopSignal);
@@ -104,7 +104,7 @@ export function sendSignal(target, signal) {
  * The CPU time of a process and of the children that it waited for; 0 outside Linux.
  * @param {number} pid
  */
-export const secondsOfProcess = (pid) => statOf(pid)?.seconds ?? 0;
+export const cpuSecondsOf = (pid) => statOf(pid)?.seconds ?? 0;
 
 function allPids() {
   const names = existsSync('/proc') ? readdirSync('/proc') : [];

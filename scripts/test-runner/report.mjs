@@ -10,7 +10,7 @@ const passingLine = /^\s*(ok \d+|1\.\.\d+|# Subtest|# time=|TAP version|$)/;
  * Returns the reason for each skipped test.
  * @param {FileResult} result
  */
-export function skipsOf({ output }) {
+export function skipReasonsOf({ output }) {
   const lines = output.matchAll(/^(?: *ok \d+ - (.*)|1\.\.0) # SKIP ?(.*)$/gm);
   return [...lines].map(([, name = 'no tests', reason]) => reason || name);
 }
@@ -21,9 +21,9 @@ export function skipsOf({ output }) {
  */
 export function printResult(result, number, mayRetry) {
   const { file, ok, passed, output } = result;
-  const skips = skipsOf(result);
-  const skipped = skips.length === 0 ? '' : `, ${skips.length} skipped`;
-  const summary = `${number} - ${file} # ${timesOf(result)}, ${passed} passed${skipped}`;
+  const skips = skipReasonsOf(result);
+  const skippedSuffix = skips.length === 0 ? '' : `, ${skips.length} skipped`;
+  const summary = `${number} - ${file} # ${formatTimes(result)}, ${passed} passed${skippedSuffix}`;
   if (ok && passed === 0 && skips.length > 0) return console.log(`ok ${number} - ${file} # SKIP ${skips[0]}`);
   if (ok) return console.log(`ok ${summary}`);
   const details = output.split('\n').filter((line) => !passingLine.test(line));
@@ -37,9 +37,9 @@ export function printSummary(results, tookMs) {
   if (results.length > 1) {
     console.log(`# Most CPU time, of ${sum('cpuSeconds').toFixed(0)} s in total:`);
     const slowest = results.toSorted((a, b) => b.cpuSeconds - a.cpuSeconds).slice(0, slowestFilesMax);
-    for (const result of slowest) console.log(`#   ${result.file}: ${timesOf(result)}`);
+    for (const result of slowest) console.log(`#   ${result.file}: ${formatTimes(result)}`);
   }
-  const skips = results.flatMap((result) => skipsOf(result).map((reason) => ({ reason, file: result.file })));
+  const skips = results.flatMap((result) => skipReasonsOf(result).map((reason) => ({ reason, file: result.file })));
   for (const reason of new Set(skips.map((skip) => skip.reason))) {
     const files = new Set(skips.filter((skip) => skip.reason === reason).map(({ file }) => file));
     console.log([`# Skipped: ${reason}`, ...files].join('\n#   '));
@@ -50,4 +50,4 @@ export function printSummary(results, tookMs) {
 }
 
 /** @param {FileResult} result */
-const timesOf = ({ tookMs, cpuSeconds }) => `${(tookMs / 1000).toFixed(1)} s, CPU ${cpuSeconds.toFixed(1)} s`;
+const formatTimes = ({ tookMs, cpuSeconds }) => `${(tookMs / 1000).toFixed(1)} s, CPU ${cpuSeconds.toFixed(1)} s`;

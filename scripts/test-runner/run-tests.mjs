@@ -1,7 +1,7 @@
 // @ts-check
 // Schedules compiled test files on several processes.
 import { ProcessTree } from './process-tree.mjs';
-import { printResult, printSummary, skipsOf } from './report.mjs';
+import { printResult, printSummary, skipReasonsOf } from './report.mjs';
 import { runFile, runGroup } from './test-process.mjs';
 
 /** @import { FileResult, RunOptions } from './contract.js' */
@@ -23,7 +23,7 @@ export function testEnvironment() {
  */
 export async function runTests(files, options) {
   const { again: retriedFilesMax = 0 } = options;
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   console.log(`TAP version 14\n1..${files.length}`);
   /** @type {FileResult[]} */
   const results = [];
@@ -52,7 +52,7 @@ export async function runTests(files, options) {
     }
   }
   tree.close();
-  printSummary(results, performance.now() - startedMs);
+  printSummary(results, performance.now() - startedAtMs);
   if (failedFiles.size > 0) console.log(`# To rerun the failed files: npm test -- ${[...failedFiles].join(' ')}`);
   return [...failedFiles];
 }
@@ -100,7 +100,7 @@ function setupFailure(file) {
  * @type {(result: FileResult, env: NodeJS.ProcessEnv) => FileResult}
  */
 function applySkipPolicy(result, env) {
-  const reasons = skipsOf(result).filter((reason) => reason !== env.KUBELAB_ALLOWED_SKIP);
+  const reasons = skipReasonsOf(result).filter((reason) => reason !== env.KUBELAB_ALLOWED_SKIP);
   if (env.KUBELAB_NO_SKIPS !== '1' || reasons.length === 0) return result;
   const failures = reasons.map((reason) => `    not ok - no test may be skipped here: ${reason}`);
   return { ...result, ok: false, output: [result.output, ...failures].join('\n') };
@@ -118,12 +118,12 @@ function groupFiles(files, { groupOf, setUpOf = () => undefined, isolate, jobs }
     const key = isolate ? file : (groupOf?.(file) ?? file);
     groups.set(key, [...(groups.get(key) ?? []), file]);
   }
-  const split = [...groups.values()].flatMap((group) => {
+  const splitGroups = [...groups.values()].flatMap((group) => {
     const partCount = Math.ceil(group.length / Math.ceil(files.length / jobs));
     return Array.from({ length: partCount }, (_, part) => group.filter((_, index) => index % partCount === part));
   });
-  split.sort((a, b) => b.length - a.length);
+  splitGroups.sort((a, b) => b.length - a.length);
   // The first jobs start immediately, with groups that need no setup.
-  const initialGroups = split.filter((group) => !group.some(setUpOf)).slice(0, jobs);
-  return [...new Set([...initialGroups, ...split])];
+  const initialGroups = splitGroups.filter((group) => !group.some(setUpOf)).slice(0, jobs);
+  return [...new Set([...initialGroups, ...splitGroups])];
 }

@@ -31,7 +31,7 @@ const endOfFileMarker = /^# end of file (\{.*\})\n/m;
 const inheritPriority =
   getPriority() > 0 ? `{ echo ${getPriority()} >/proc/self/autogroup; } 2>/dev/null; ` : '';
 /** Shell arguments that run a command, and then write its CPU time to file descriptor 3. */
-const timed = ['-c', `${inheritPriority}"$@" 3>&-; code=$?; times >&3; exit "$code"`, 'sh'];
+const timingShellArgs = ['-c', `${inheritPriority}"$@" 3>&-; code=$?; times >&3; exit "$code"`, 'sh'];
 
 /**
  * With `live`, the file's output is also printed as it arrives.
@@ -39,7 +39,7 @@ const timed = ['-c', `${inheritPriority}"$@" 3>&-; code=$?; times >&3; exit "$co
  */
 export async function runFile(file, options) {
   const { limitSeconds, live } = options;
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   let output = '';
   const child = startNode(file.includes('.long.') ? [largeYoungHeapFlag, file] : [file], options, (text) => {
     if (output.length < outputCharactersMax) output += text;
@@ -49,7 +49,7 @@ export async function runFile(file, options) {
   if (timedOut) output += `\nnot ok - ${file} timed out after ${limitSeconds} s\n`;
   const countOf = (/** @type {string} */ kind) =>
     Number(output.match(new RegExp(`^# \\{ .*${kind}: (\\d+).*\\}$`, 'm'))?.[1] ?? 0);
-  const tookMs = performance.now() - startedMs;
+  const tookMs = performance.now() - startedAtMs;
   // Checks the output too: tap exits with 0 if `t.before()` fails while several tests wait for it.
   const ok = code === 0 && !/^not ok /m.test(output);
   return { file, ok, output, tookMs, cpuSeconds, passed: countOf('pass'), failed: countOf('fail') };
@@ -65,11 +65,11 @@ export async function runGroup(files, options, onResult) {
   /** @type {FileResult[]} */
   const results = [];
   let output = '';
-  let startedMs = performance.now();
+  let startedAtMs = performance.now();
   /** @param {Omit<FileResult, 'file' | 'tookMs'>} outcome */
   const finishFile = (outcome) => {
-    const result = { file: files[results.length] ?? '', tookMs: performance.now() - startedMs, ...outcome };
-    startedMs = performance.now();
+    const result = { file: files[results.length] ?? '', tookMs: performance.now() - startedAtMs, ...outcome };
+    startedAtMs = performance.now();
     results.push(result);
     // The last result also depends on how the process exits.
     if (results.length < files.length) onResult(result);
@@ -109,7 +109,7 @@ export async function runGroup(files, options, onResult) {
  */
 function startNode(args, { env, limitSeconds, fileCount = 1, isolate, tree }, onText) {
   const nodeCommand = [process.execPath, '--enable-source-maps', ...(isolate ? [] : speedFlags)];
-  const child = spawn('/bin/sh', [...timed, ...nodeCommand, ...args], {
+  const child = spawn('/bin/sh', [...timingShellArgs, ...nodeCommand, ...args], {
     cwd: root,
     env: { ...env, TAP_TIMEOUT: String(limitSeconds * fileCount) },
     detached: true,
@@ -136,13 +136,13 @@ function startNode(args, { env, limitSeconds, fileCount = 1, isolate, tree }, on
     const daemonSeconds = await tree.stopGroup(leaderPid);
     await Promise.race([closed, sleep(1_000)]);
     clearTimeout(timeout);
-    return { code, timedOut, cpuSeconds: secondsOf(timesOutput) + daemonSeconds };
+    return { code, timedOut, cpuSeconds: parseCpuSeconds(timesOutput) + daemonSeconds };
   };
   return { exited: waitForExit(), restartTimeout: () => timeout.refresh() };
 }
 
 /** @param {string} timesOutput The output of the shell's `times`, such as `0m1.20s 0m0.10s`. */
-function secondsOf(timesOutput) {
+function parseCpuSeconds(timesOutput) {
   const parts = [...timesOutput.matchAll(/(\d+)m([\d.]+)s/g)];
   return parts.reduce((sum, [, minutes, seconds]) => sum + Number(minutes) * 60 + Number(seconds), 0);
 }

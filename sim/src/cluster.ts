@@ -39,7 +39,7 @@ function tlsOf(commonName: string, organization: string): TlsMaterial {
 interface Member {
   readonly name: string;
   /** Whether the member has been started since its last crash. */
-  started: boolean;
+  isStarted: boolean;
   server: EtcdServer | undefined;
   state: ReplicatedState | undefined;
   role: string;
@@ -51,7 +51,7 @@ interface Member {
   /** The contents of the member's database that survive a crash. */
   readonly durableData: DurableData;
   /** Whether the member votes. A new member starts as a learner. */
-  votes: boolean;
+  isVoter: boolean;
   /**
    * The member's write-ahead log has been corrupted, or is about to be, so a failure to start is expected.
    */
@@ -78,7 +78,7 @@ export class SimulatedStore {
   /** Hashes of the replicated state by applied index. They must be equal on all members. */
   readonly #hashByIndex = new Map<number, { readonly hash: string; readonly memberName: string }>();
   /** The timeline of the run, one line per event. */
-  readonly story: string[] = [];
+  readonly timeline: string[] = [];
   readonly electedAtMs: number[] = [];
   /** The first property that was violated. */
   violation: Violation | undefined;
@@ -116,7 +116,7 @@ export class SimulatedStore {
 
   note(message: string): void {
     this.#recorder?.recordNote(message);
-    this.story.push(`${(this.#simulation.nowMs / 1000).toFixed(3).padStart(8)} s  ${message}`);
+    this.timeline.push(`${(this.#simulation.nowMs / 1000).toFixed(3).padStart(8)} s  ${message}`);
   }
 
   fail(violation: Violation): void {
@@ -148,9 +148,9 @@ export class SimulatedStore {
   crash(name: string): void {
     const member = this.#members.get(name);
     if (member !== undefined)
-      Object.assign(member, { started: false, server: undefined, state: undefined, role: '' });
+      Object.assign(member, { isStarted: false, server: undefined, state: undefined, role: '' });
     this.#simulation.crash(name);
-    this.#recorder?.status(name, { up: false, role: '', ready: false });
+    this.#recorder?.recordStatus(name, { up: false, role: '', ready: false });
   }
 
   isServing(name: string): boolean {
@@ -179,14 +179,14 @@ export class SimulatedStore {
 
   markPromoted(name: string): void {
     const member = this.#members.get(name);
-    if (member !== undefined) member.votes = true;
+    if (member !== undefined) member.isVoter = true;
   }
 
   /** Whether the other voters with undamaged disks are a majority. */
   hasQuorumWithout(name: string): boolean {
-    const voters = [...this.#members.values()].filter((member) => member.votes);
-    const undamaged = voters.filter((member) => member.name !== name && !member.hasCorruptLog);
-    return undamaged.length > voters.length / 2;
+    const voters = [...this.#members.values()].filter((member) => member.isVoter);
+    const intactVoters = voters.filter((member) => member.name !== name && !member.hasCorruptLog);
+    return intactVoters.length > voters.length / 2;
   }
 
   /**
@@ -272,14 +272,14 @@ export class SimulatedStore {
 
   restart(name: string): void {
     const member = this.#members.get(name);
-    if (member === undefined || member.started) return;
-    member.started = true;
+    if (member === undefined || member.isStarted) return;
+    member.isStarted = true;
     const startCount = (this.#startCounts.get(name) ?? 0) + 1;
     this.#startCounts.set(name, startCount);
     this.#invariants.onRestart(name);
-    this.#recorder?.status(name, { up: true, role: '', ready: false });
+    this.#recorder?.recordStatus(name, { up: true, role: '', ready: false });
     const isCurrent = () =>
-      this.#members.get(name) === member && this.#startCounts.get(name) === startCount && member.started;
+      this.#members.get(name) === member && this.#startCounts.get(name) === startCount && member.isStarted;
     this.#startMember(member, isCurrent).then(
       (server) => {
         if (isCurrent()) member.server = server;
@@ -358,9 +358,9 @@ export class SimulatedStore {
 }
 
 function newMember(name: string, joinOrder: number): Member {
-  const votes = joinOrder === 0;
-  const notStarted = { started: false, server: undefined, state: undefined, role: '', hasCorruptLog: false };
-  return { name, joinOrder, votes, durableData: emptyDurableData(), ...notStarted };
+  const isVoter = joinOrder === 0;
+  const notStarted = { isStarted: false, server: undefined, state: undefined, role: '', hasCorruptLog: false };
+  return { name, joinOrder, isVoter, durableData: emptyDurableData(), ...notStarted };
 }
 
 /**

@@ -55,7 +55,7 @@ export class DurableBackend implements Backend {
   #addedVersions: Version[] = [];
   #removedKeys: string[] = [];
   #pendingBatches: Batch[] = [];
-  #writing = false;
+  #isWriting = false;
   #settleWaiters: (() => void)[] = [];
 
   constructor(world: World, durableData: DurableData, faults: () => DiskFaults) {
@@ -80,8 +80,8 @@ export class DurableBackend implements Backend {
     return 0;
   }
 
-  get sparse(): boolean {
-    return this.#memory.sparse;
+  get hasSparseSlabs(): boolean {
+    return this.#memory.hasSparseSlabs;
   }
 
   load(): { readonly state: BackendState; readonly versions: Iterable<Version> } {
@@ -92,7 +92,7 @@ export class DurableBackend implements Backend {
       return { state: emptyState, versions: [] };
     }
     for (const [key, value] of meta) this.meta.put(key, value);
-    this.meta.takeDirty();
+    this.meta.takeDirtyKeys();
     this.#durableIndex = state.appliedIndex;
     const versions = [...records.values()].map((record) => {
       const version = readRecord(record);
@@ -117,17 +117,17 @@ export class DurableBackend implements Backend {
   }
 
   commit(state: BackendState | undefined): void {
-    const meta = this.meta.takeDirty().map((key) => [key, this.meta.get(key)] as const);
+    const meta = this.meta.takeDirtyKeys().map((key) => [key, this.meta.get(key)] as const);
     const addedRecords = this.#addedVersions.map((version) => [keyOf(version), encodeRecord(version)] as const);
     this.#pendingBatches.push({ state, wasCleared: this.#wasCleared, removedKeys: this.#removedKeys, addedRecords, meta });
     this.#wasCleared = false;
     this.#addedVersions = [];
     this.#removedKeys = [];
-    if (!this.#writing) void this.#writeBatches();
+    if (!this.#isWriting) void this.#writeBatches();
   }
 
-  settled(): Promise<void> {
-    if (this.#pendingBatches.length === 0 && !this.#writing) return Promise.resolve();
+  flush(): Promise<void> {
+    if (this.#pendingBatches.length === 0 && !this.#isWriting) return Promise.resolve();
     return new Promise((resolve) => this.#settleWaiters.push(resolve));
   }
 
@@ -143,24 +143,24 @@ export class DurableBackend implements Backend {
   }
 
   async defragment(): Promise<void> {
-    await this.settled();
+    await this.flush();
   }
 
   async close(): Promise<void> {
-    await this.settled();
+    await this.flush();
     this.#memory.clear();
   }
 
   async #writeBatches(): Promise<void> {
     const { timers, random } = this.#world;
-    this.#writing = true;
+    this.#isWriting = true;
     while (this.#pendingBatches.length > 0) {
       const batches = this.#pendingBatches.splice(0);
       await timers.sleep(random.next() * writeMsMax);
       while (this.#diskFaults().failing || this.#diskFaults().full) await timers.sleep(retryDelayMs);
       for (const batch of batches) this.#persist(batch);
     }
-    this.#writing = false;
+    this.#isWriting = false;
     for (const resolve of this.#settleWaiters.splice(0)) resolve();
   }
 

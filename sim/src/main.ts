@@ -107,7 +107,7 @@ function exitWithUsageError(message: string): never {
   process.exit(2);
 }
 
-function wholeNumber(name: string, text: string): number {
+function parsePositiveInt(name: string, text: string): number {
   if (!/^[1-9]\d*$/.test(text)) exitWithUsageError(`--${name} must be a whole number of at least 1, not '${text}'`);
   return Number(text);
 }
@@ -115,7 +115,7 @@ function wholeNumber(name: string, text: string): number {
 const flags = parseOptions();
 if (flags.output !== 'text' && flags.output !== 'json') exitWithUsageError(`-o is text or json, not '${flags.output}'`);
 const json = flags.output === 'json';
-const jobs = wholeNumber('jobs', flags.jobs ?? String(availableParallelism()));
+const jobs = parsePositiveInt('jobs', flags.jobs ?? String(availableParallelism()));
 const print = (line: string) => void process.stdout.write(`${line}\n`);
 
 function progress(text: string): void {
@@ -204,13 +204,13 @@ async function runWorker(
 
 async function runManySeeds(from: number, count: number): Promise<boolean> {
   let finishedSeeds = 0;
-  let undecided = 0;
+  let undecidedCount = 0;
   const failures: RunResult[] = [];
   const { passed, failed, crashed, seconds } = await runSeeds<RunResult>(
     { from, count, jobs, planted: undefined },
     (result) => {
       finishedSeeds += 1;
-      undecided += result.undecided.length;
+      undecidedCount += result.undecided.length;
       if (json) print(JSON.stringify(result));
       if (result.violation !== undefined) {
         failures.push(result);
@@ -232,7 +232,7 @@ async function runManySeeds(from: number, count: number): Promise<boolean> {
     print(`\nthe shortest schedule with which seed ${firstFailure.seed} fails:\n`);
     printTimeline(await shrinkFailure(await runSeed({ seed: firstFailure.seed }), undefined));
   }
-  if (undecided > 0) print(`${undecided} parts of histories were too long to decide`);
+  if (undecidedCount > 0) print(`${undecidedCount} parts of histories were too long to decide`);
   print(
     `${passed + failed} seeds in ${seconds.toFixed(0)} s (${((passed + failed) / seconds).toFixed(1)}/s)`,
   );
@@ -269,7 +269,7 @@ async function simulateCluster(): Promise<boolean> {
   if (planted !== undefined && planted !== 'all' && !isControllerBug(planted))
     exitWithUsageError(`--planted is all, or one of ${Object.keys(controllerBugs).join(', ')}`);
   const parseOptionalInt = (name: string, text: string | undefined) =>
-    text === undefined ? undefined : wholeNumber(name, text);
+    text === undefined ? undefined : parsePositiveInt(name, text);
   const shrinks = !flags['no-shrink'];
   const passed = await runClusterCommand(
     {
@@ -279,9 +279,9 @@ async function simulateCluster(): Promise<boolean> {
       jobs,
       shrinks,
       isWorker,
-      step: wholeNumber('step', flags.step),
+      step: parsePositiveInt('step', flags.step),
       seed: parseOptionalInt('seed', seed),
-      from: wholeNumber('from', flags.from),
+      from: parsePositiveInt('from', flags.from),
       seeds: parseOptionalInt('seeds', seeds),
       minutes: parseOptionalInt('minutes', minutes),
       record: recording?.record,
@@ -299,9 +299,9 @@ async function simulateIncidents(): Promise<boolean> {
     exitWithUsageError(`with --stories, --planted is all, or one of ${bugs.join(', ')}`);
   const command = {
     mode: flags.worker ? 'worker' : seed === undefined ? 'many' : 'print',
-    from: seed === undefined ? wholeNumber('from', flags.from) : wholeNumber('seed', seed),
-    count: wholeNumber('seeds', flags.seeds ?? String(incidentSeeds)),
-    step: wholeNumber('step', flags.step),
+    from: seed === undefined ? parsePositiveInt('from', flags.from) : parsePositiveInt('seed', seed),
+    count: parsePositiveInt('seeds', flags.seeds ?? String(incidentSeeds)),
+    step: parsePositiveInt('step', flags.step),
   } as const;
   let passed = true;
   for (const planted of bugName === 'all' ? bugs : [bugName])
@@ -327,19 +327,19 @@ async function main(): Promise<boolean> {
   const planted = bugName === undefined || bugName === 'all' ? undefined : bugName;
   if (flags.explore)
     return runExplore({
-      statesMax: wholeNumber('states', flags.states),
+      statesMax: parsePositiveInt('states', flags.states),
       plantedBug: planted,
       json,
       print,
       progress,
     });
-  const from = wholeNumber('from', flags.from);
-  const count = flags.seeds === undefined ? undefined : wholeNumber('seeds', flags.seeds);
+  const from = parsePositiveInt('from', flags.from);
+  const count = flags.seeds === undefined ? undefined : parsePositiveInt('seeds', flags.seeds);
   if (flags.worker) {
-    await runWorker(from, count ?? 1, wholeNumber('step', flags.step), planted);
+    await runWorker(from, count ?? 1, parsePositiveInt('step', flags.step), planted);
     return true;
   }
-  if (flags.seed !== undefined) return runAndReport(wholeNumber('seed', flags.seed), planted);
+  if (flags.seed !== undefined) return runAndReport(parsePositiveInt('seed', flags.seed), planted);
   if (planted !== undefined) return runPlantedBugs([planted], from, count ?? plantedSeedsMax);
   if (bugName === 'all')
     return runPlantedBugs(Object.keys(storeBugs).filter(isStoreBug), from, count ?? plantedSeedsMax);

@@ -18,7 +18,7 @@ export class EtcdAdmin {
   readonly #simulation: Simulation;
   readonly #store: SimulatedStore;
   #isBusy = false;
-  #stopped = false;
+  #isStopped = false;
 
   constructor(simulation: Simulation, store: SimulatedStore) {
     this.#simulation = simulation;
@@ -27,7 +27,7 @@ export class EtcdAdmin {
 
   /** Ignores further changes. A change in progress still completes. */
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
   }
 
   get busy(): boolean {
@@ -61,10 +61,10 @@ export class EtcdAdmin {
     });
   }
 
-  #startChange(work: () => Promise<void>): void {
-    if (this.#isBusy || this.#stopped) return;
+  #startChange(operation: () => Promise<void>): void {
+    if (this.#isBusy || this.#isStopped) return;
     this.#isBusy = true;
-    void work().finally(() => {
+    void operation().finally(() => {
       this.#isBusy = false;
     });
   }
@@ -127,7 +127,7 @@ export class EtcdAdmin {
       const server = leader === undefined ? undefined : this.#store.server(leader);
       try {
         // Promises of a crashed member never settle, so stop waiting if the leader crashes.
-        if (server !== undefined) return await this.#whileUp(leader ?? '', query(server, caller));
+        if (server !== undefined) return await this.#rejectOnCrash(leader ?? '', query(server, caller));
       } catch (error) {
         if (!(error instanceof StoreError)) throw error;
       }
@@ -136,17 +136,17 @@ export class EtcdAdmin {
     return undefined;
   }
 
-  async #whileUp<T>(name: string, work: Promise<T>): Promise<T> {
+  async #rejectOnCrash<T>(name: string, operation: Promise<T>): Promise<T> {
     const incarnation = this.#store.incarnation(name);
-    let settled = false;
+    let isSettled = false;
     const waitForCrash = async (): Promise<never> => {
-      while (!settled && this.#store.incarnation(name) === incarnation) await this.#wait(retryDelayMs);
+      while (!isSettled && this.#store.incarnation(name) === incarnation) await this.#wait(retryDelayMs);
       throw new StoreError('unavailable', `${name} crashed`, { retryable: true });
     };
     try {
-      return await Promise.race([work, waitForCrash()]);
+      return await Promise.race([operation, waitForCrash()]);
     } finally {
-      settled = true;
+      isSettled = true;
     }
   }
 

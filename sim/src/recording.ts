@@ -34,7 +34,7 @@ export class SimulationRecorder {
   /** The last record of each member, and its time. */
   readonly #lastRaftRecords = new Map<string, { readonly record: RaftMemberStatus; readonly atMs: number }>();
   readonly #namesById = new Map<string, string>();
-  readonly #status = new Map<string, RecordedStatus>();
+  readonly #lastStatuses = new Map<string, RecordedStatus>();
   readonly #restartCounts = new Map<string, number>();
   /** Active faults with the times when they end. */
   readonly #activeFaults = new Map<string, { readonly untilMs: number; readonly record: InjectedFault }>();
@@ -68,7 +68,7 @@ export class SimulationRecorder {
       fault,
       text,
       origin: 'scenario',
-      injectedAtMs: this.#wallMs(this.#simulation.nowMs),
+      injectedAtMs: this.#toEpochMs(this.#simulation.nowMs),
     };
     this.#addEntry({ t: this.#simulation.nowMs, fault: { ...record, state: 'active' } });
     this.#activeFaults.set(record.id, {
@@ -82,10 +82,10 @@ export class SimulationRecorder {
   }
 
   /** Records a host that starts, goes down, or changes its role. */
-  status(name: string, current: { readonly up: boolean; readonly role: string; readonly ready: boolean }): void {
+  recordStatus(name: string, current: { readonly up: boolean; readonly role: string; readonly ready: boolean }): void {
     // Forget the last status, so that the first status after a restart is recorded.
     if (!current.up) this.#lastRaftRecords.delete(name);
-    const previous = this.#status.get(name);
+    const previous = this.#lastStatuses.get(name);
     const state = !current.up ? 'stopped' : current.ready ? 'running' : 'starting';
     if (previous?.state === state && previous.role === current.role) return;
     const restarts = (this.#restartCounts.get(name) ?? 0) + (previous?.state === 'stopped' && current.up ? 1 : 0);
@@ -102,7 +102,7 @@ export class SimulationRecorder {
       memoryBytes: null,
       lastError: null,
     };
-    this.#status.set(name, status);
+    this.#lastStatuses.set(name, status);
     this.#addEntry({ t: this.#simulation.nowMs, status: [status] });
   }
 
@@ -129,7 +129,7 @@ export class SimulationRecorder {
     if (!isTransition && (nowMs - previous.atMs < raftRecordIntervalMs || hasSameIndexes(previous.record, record))) return;
     this.#lastRaftRecords.set(name, { record, atMs: nowMs });
     this.#addEntry({ t: nowMs, raft: [record] });
-    if (isTransition) this.status(name, { up: true, role, ready: true });
+    if (isTransition) this.recordStatus(name, { up: true, role, ready: true });
   }
 
   #addEntry(entry: RecordingEntry): void {
@@ -141,11 +141,11 @@ export class SimulationRecorder {
     const activeFault = this.#activeFaults.get(id);
     this.#activeFaults.delete(id);
     if (activeFault === undefined) return;
-    const healedFault = { ...activeFault.record, state: 'healed', healedAtMs: this.#wallMs(atMs) };
+    const healedFault = { ...activeFault.record, state: 'healed', healedAtMs: this.#toEpochMs(atMs) };
     this.#writer.add({ t: atMs, fault: healedFault });
   }
 
-  #wallMs(t: number): number {
+  #toEpochMs(t: number): number {
     return this.#simulation.startMs + t;
   }
 }

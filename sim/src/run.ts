@@ -26,7 +26,7 @@ import type { Schedule } from './shrink.js';
 const faultsUntilMs = 9_000;
 const quietUntilMs = 10_500;
 const clientStopTimeoutMs = 10_000;
-const settleMs = 25_000;
+const recoveryTimeoutMs = 25_000;
 const stateComparisonIntervalMs = 400;
 /** Interval of the checks whether all members have reached the same state. */
 const convergenceCheckIntervalMs = 20;
@@ -89,8 +89,8 @@ class SimulationRun {
   readonly #traceRecorder: SimulationRecorder | undefined;
   readonly #faultRunner: FaultRunner;
   readonly #admin: EtcdAdmin;
-  readonly #watching = new AbortController();
-  #stopped = false;
+  readonly #watchAbort = new AbortController();
+  #shouldStopClients = false;
 
   constructor(options: RunOptions, startEtcdRaft: StartMember) {
     this.#options = options;
@@ -123,10 +123,10 @@ class SimulationRun {
     this.#admin.stop();
     this.#faultRunner.heal();
     await this.#runUntil(quietUntilMs);
-    this.#stopped = true;
+    this.#shouldStopClients = true;
     await this.#runUntil(quietUntilMs + clientStopTimeoutMs, Promise.all(clientRuns));
     const recoveryViolation = this.#hasViolation() ? undefined : await this.#checkRecovery();
-    this.#watching.abort();
+    this.#watchAbort.abort();
     await this.#runUntil(this.#simulation.nowMs + 1_000, Promise.all(watchers));
     const disturbedAtMs = [...this.#faultRunner.injector.disturbedAtMs, ...this.#store.electedAtMs];
     const { finding, undecided } = checkHistory(this.#history, { ...leaseBounds, disturbedAtMs });
@@ -141,14 +141,14 @@ class SimulationRun {
       seed,
       hash: this.#simulation.hash(),
       events: this.#simulation.events,
-      operations: this.#history.completedCount + this.#history.unknown,
+      operations: this.#history.completedCount + this.#history.unknownCount,
       virtualMs: this.#simulation.nowMs,
       violation:
         finalFinding === undefined
           ? undefined
           : { property: finalFinding.property, message: finalFinding.message, story: finalFinding.story },
       undecided,
-      story: this.#store.story,
+      story: this.#store.timeline,
       schedule: { faults: faults.map((fault) => fault.id), clients },
       page,
     };
@@ -175,16 +175,16 @@ class SimulationRun {
 
   /** Clients by name. Each can be omitted without changing the random numbers of the others. */
   #createClientRunners(): ReadonlyMap<string, RunClient> {
-    const stop = () => this.#stopped;
+    const shouldStop = () => this.#shouldStopClients;
     const recorder = this.#history;
     const workload: Workload = { ...workloadDefault, prefix, deadlineMs };
     const anyMemberClient: RunClient = (name) =>
-      runClient({ name, ...this.#store.client(name), recorder, workload, stop });
+      runClient({ name, ...this.#store.client(name), recorder, workload, shouldStop });
     // Each of these clients uses one member. Short deadlines keep them sending to a partitioned leader while
     // its successor also gets requests.
-    const withShortTimeout: Workload = { ...workload, deadlineMs: shortDeadlineMs };
+    const shortTimeoutWorkload: Workload = { ...workload, deadlineMs: shortDeadlineMs };
     const readOnlyWorkload: Workload = {
-      ...withShortTimeout,
+      ...shortTimeoutWorkload,
       thinkMsMax: 30,
       mix: { register: 0, read: 5, set: 0, txn: 0, serializable: 1 },
     };
@@ -196,8 +196,8 @@ class SimulationRun {
           ...this.#store.client(name, member),
           recorder,
           workload,
-          stop,
-          session: () => this.#store.incarnation(member),
+          shouldStop,
+          memberSession: () => this.#store.incarnation(member),
         });
     const leaseClient: RunClient = (name) =>
       runLeaseClient({
@@ -207,16 +207,16 @@ class SimulationRun {
         prefix,
         ttlSeconds: leaseTtlSeconds,
         deadlineMs,
-        stop,
+        shouldStop,
       });
     const compactor: RunClient = (name) =>
-      runCompactor({ name, ...this.#store.client(name), recorder, prefix, everyMs: 1_200, retainedRevisions: 30, stop });
+      runCompactor({ name, ...this.#store.client(name), recorder, prefix, everyMs: 1_200, retainedRevisions: 30, shouldStop });
     return new Map([
       ['client-0', anyMemberClient],
       ['client-1', anyMemberClient],
       ...Array.from({ length: initialMembers }, (_, at): [string, RunClient] => {
         const member = `etcd-raft-${at}`;
-        return [`client-of-${member}`, createPinnedClient(member, withShortTimeout)];
+        return [`client-of-${member}`, createPinnedClient(member, shortTimeoutWorkload)];
       }),
       ...Array.from({ length: initialMembers }, (_, at): [string, RunClient] => {
         const member = `etcd-raft-${at}`;
@@ -232,31 +232,31 @@ class SimulationRun {
    * watches only the register keys.
    */
   #startWatchers(): Promise<void>[] {
-    const watcher = (
+    const startWatcher = (
       name: string,
-      overrides: { watched?: string; disconnectAfterMsMax?: number; startRevision?: number },
+      overrides: { watchedPrefix?: string; disconnectAfterMsMax?: number; startRevision?: number },
     ) =>
       runWatcher({
         name,
         ...this.#store.client(name),
         recorder: this.#history,
         prefix,
-        watched: prefix,
+        watchedPrefix: prefix,
         startRevision: 1,
-        stop: this.#watching.signal,
+        stopSignal: this.#watchAbort.signal,
         ...overrides,
       });
     return [
-      watcher('watcher', {}),
-      watcher('coming-and-going', { disconnectAfterMsMax: 800 }),
-      watcher('of-registers', { watched: `${prefix}register/`, disconnectAfterMsMax: 4_000 }),
+      startWatcher('watcher', {}),
+      startWatcher('coming-and-going', { disconnectAfterMsMax: 800 }),
+      startWatcher('of-registers', { watchedPrefix: `${prefix}register/`, disconnectAfterMsMax: 4_000 }),
     ];
   }
 
   #scheduleStateComparison(): void {
     this.#simulation.schedule(stateComparisonIntervalMs, () => {
       this.#store.compareStates();
-      if (!this.#stopped) this.#scheduleStateComparison();
+      if (!this.#shouldStopClients) this.#scheduleStateComparison();
     });
   }
 
@@ -265,11 +265,11 @@ class SimulationRun {
    * and every watch must be complete.
    */
   async #checkRecovery(): Promise<Violation | undefined> {
-    const untilMs = this.#simulation.nowMs + settleMs;
+    const untilMs = this.#simulation.nowMs + recoveryTimeoutMs;
     const { store } = this.#store.client('last');
     const revision = await this.#writeWithRetries(store, untilMs);
     const timeoutViolation = (property: string, what: string) =>
-      new Violation(property, `${what} in ${settleMs / 1000} s after everything was mended`);
+      new Violation(property, `${what} in ${recoveryTimeoutMs / 1000} s after everything was mended`);
     if (this.#hasViolation()) return undefined;
     if (revision === undefined) return timeoutViolation('liveness', 'no write went through');
     const haveLeasesExpired = await this.#retryUntil(untilMs, () => this.#requireNoLeases(store));
@@ -307,9 +307,9 @@ class SimulationRun {
       return undefined;
     this.#store.note(`${name} crashes for good`);
     this.#store.crash(name);
-    const revision = await this.#writeWithRetries(store, this.#simulation.nowMs + settleMs);
+    const revision = await this.#writeWithRetries(store, this.#simulation.nowMs + recoveryTimeoutMs);
     if (revision !== undefined || this.#hasViolation()) return undefined;
-    const message = `no write went through in ${settleMs / 1000} s without ${name}, of ${members.join(', ')}`;
+    const message = `no write went through in ${recoveryTimeoutMs / 1000} s without ${name}, of ${members.join(', ')}`;
     return new Violation('availability', message);
   }
 

@@ -12,7 +12,7 @@ export interface SeedRange {
   readonly flags?: readonly string[];
 }
 
-export interface Tally {
+export interface SeedTotals {
   readonly passed: number;
   readonly failed: number;
   /** Seeds whose process exited or did not finish. */
@@ -24,7 +24,7 @@ export interface Tally {
  * Real time limit per seed. It is sixty times the usual duration of a whole-cluster simulation, because the
  * machine may be shared.
  */
-const seedMsMax = 600_000;
+const seedTimeoutMs = 600_000;
 
 /**
  * Runs seeds in parallel processes, each taking every `jobs`-th seed. `onResult` is called as seeds finish;
@@ -34,8 +34,8 @@ const seedMsMax = 600_000;
 export async function runSeeds<R extends { readonly violation?: object | undefined }>(
   range: SeedRange,
   onResult: (result: R) => boolean,
-): Promise<Tally> {
-  const startedMs = performance.now();
+): Promise<SeedTotals> {
+  const startedAtMs = performance.now();
   const jobs = Math.min(range.jobs, range.count);
   let passed = 0;
   let failed = 0;
@@ -61,7 +61,7 @@ export async function runSeeds<R extends { readonly violation?: object | undefin
     }
   };
   await Promise.all(Array.from({ length: jobs }, (_, at) => runWorker(range.from + at)));
-  return { passed, failed, crashed, seconds: (performance.now() - startedMs) / 1000 };
+  return { passed, failed, crashed, seconds: (performance.now() - startedAtMs) / 1000 };
 }
 
 function startWorker({ from, count, jobs, planted, flags = [] }: SeedRange): ChildProcess {
@@ -86,7 +86,7 @@ function readResults<R>(
   let partialLine = '';
   let seed = from;
   const kill = () => void child.kill('SIGKILL');
-  let watchdog = setTimeout(kill, seedMsMax);
+  let watchdog = setTimeout(kill, seedTimeoutMs);
   child.stdout?.on('data', (chunk: Buffer) => {
     const lines = `${partialLine}${chunk.toString()}`.split('\n');
     partialLine = lines.pop() ?? '';
@@ -95,7 +95,7 @@ function readResults<R>(
       recordResult(JSON.parse(line));
     }
     clearTimeout(watchdog);
-    watchdog = setTimeout(kill, seedMsMax);
+    watchdog = setTimeout(kill, seedTimeoutMs);
   });
   return new Promise((resolve) =>
     child.on('close', () => {

@@ -22,7 +22,7 @@ export interface Settings {
   readonly lastCrash: number;
 }
 
-const snapshots = [
+const snapshotChoices = [
   { snapshotEntries: 8, snapshotKeepEntries: 2 },
   { snapshotEntries: 20, snapshotKeepEntries: 20 },
   { snapshotEntries: 60, snapshotKeepEntries: 20 },
@@ -31,7 +31,7 @@ const snapshots = [
 const faultIntervalsMs = [500, 900, 1_400] as const;
 
 export function drawSettings(random: Random): Settings {
-  const { snapshotEntries, snapshotKeepEntries } = snapshots[random.int(snapshots.length)] ?? snapshots[0];
+  const { snapshotEntries, snapshotKeepEntries } = snapshotChoices[random.int(snapshotChoices.length)] ?? snapshotChoices[0];
   const faultEveryMsMax = faultIntervalsMs[random.int(faultIntervalsMs.length)] ?? faultIntervalsMs[0];
   const leaseReads = random.next() < 0.5;
   const durableState = random.next() < 0.5;
@@ -42,7 +42,7 @@ export function drawSettings(random: Random): Settings {
 export function describeSettings(settings: Settings): string {
   const readsText = settings.leaseReads ? 'reads by the lease' : 'reads by ReadIndex';
   const { snapshotEntries, snapshotKeepEntries, faultEveryMsMax } = settings;
-  const snapshot = `a snapshot every ${snapshotEntries} entries, ${snapshotKeepEntries} kept behind it`;
+  const snapshotText = `a snapshot every ${snapshotEntries} entries, ${snapshotKeepEntries} kept behind it`;
   const stateText = settings.durableState ? 'state in a database' : 'state in memory';
-  return `${readsText}, ${stateText}, ${snapshot}, a fault every ${faultEveryMsMax / 2} ms`;
+  return `${readsText}, ${stateText}, ${snapshotText}, a fault every ${faultEveryMsMax / 2} ms`;
 }

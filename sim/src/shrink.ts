@@ -14,11 +14,11 @@ const runsMax = 300;
  * schedule.
  */
 export async function shrinkSchedule(
-  whole: Schedule,
+  fullSchedule: Schedule,
   stillFails: (schedule: Schedule) => Promise<boolean>,
   onProgress: (schedule: Schedule, runCount: number) => void,
 ): Promise<Schedule> {
-  let smallestSchedule = whole;
+  let smallestSchedule = fullSchedule;
   let runs = 0;
   const trySchedule = async (schedule: Schedule): Promise<void> => {
     if (runs >= runsMax) return;
@@ -27,14 +27,14 @@ export async function shrinkSchedule(
     smallestSchedule = schedule;
     onProgress(smallestSchedule, runs);
   };
-  for (let previousSize = -1; previousSize !== size(smallestSchedule); ) {
-    previousSize = size(smallestSchedule);
+  for (let previousSize = -1; previousSize !== scheduleSize(smallestSchedule); ) {
+    previousSize = scheduleSize(smallestSchedule);
     for (const { rest } of shrinkCandidates(() => smallestSchedule.faults)) await trySchedule({ ...smallestSchedule, faults: rest });
     for (const { rest } of shrinkCandidates(() => smallestSchedule.clients)) await trySchedule({ ...smallestSchedule, clients: rest });
   }
   return smallestSchedule;
 }
 
-function size({ faults, clients }: Schedule): number {
+function scheduleSize({ faults, clients }: Schedule): number {
   return faults.length + clients.length;
 }

@@ -8,14 +8,14 @@ import { SimulatedCluster } from '../src/kubernetes/hosts.js';
 // (docs/design/failure-detection.md).
 
 const managers = ['controller-manager-0', 'controller-manager-1'];
-const store = {
+const storeSettings = {
   leaseReads: true,
   durableState: false,
   snapshotEntries: 100_000,
   snapshotKeepEntries: 10_000,
 };
 
-class Scene {
+class ClusterFixture {
   readonly simulation: Simulation;
   readonly cluster: SimulatedCluster;
   readonly #client: Client;
@@ -23,7 +23,7 @@ class Scene {
   private constructor(t: Test, timings?: TimingsName) {
     this.simulation = createSimulation({ seed: 7 });
     this.cluster = new SimulatedCluster(this.simulation, {
-      settings: { members: 1, nodes: 3, store, faultEveryMsMax: 1 },
+      settings: { members: 1, nodes: 3, store: storeSettings, faultEveryMsMax: 1 },
       timings,
       withLogs: false,
       recorder: undefined,
@@ -34,10 +34,10 @@ class Scene {
     this.#client = this.cluster.adminClient('person').client;
   }
 
-  static async start(t: Test, timings?: TimingsName): Promise<Scene> {
-    const scene = new Scene(t, timings);
-    await scene.waitUntilStable();
-    return scene;
+  static async start(t: Test, timings?: TimingsName): Promise<ClusterFixture> {
+    const fixture = new ClusterFixture(t, timings);
+    await fixture.waitUntilStable();
+    return fixture;
   }
 
   /** Waits until all components and nodes are ready and every lease has been renewed. */
@@ -91,7 +91,7 @@ class Scene {
   }
 }
 
-const scene = await Scene.start(t);
+const scene = await ClusterFixture.start(t);
 t.beforeEach(() => scene.waitUntilStable());
 
 t.test('a machine failure is detected within 7 s, and other nodes stay Ready', async (t) => {
@@ -171,12 +171,12 @@ t.test('a crashed leader is replaced immediately, a paused leader within 20 s', 
 });
 
 t.test("with Kubernetes' timings, an exited process is detected as late as a hung one", async (t) => {
-  const slow = await Scene.start(t, 'kubernetes');
-  slow.cluster.crash(slow.activeManager);
-  const takeover = await slow.secondsUntil('the standby leads', () => slow.activeManager !== '');
-  t.ok(takeover >= 13 && takeover <= 18, `the standby leads after ${takeover} s`);
-  await slow.advanceSeconds(15);
-  slow.cluster.crash('node-1');
-  await slow.assertNodesStayReady(t, 28);
-  await t.resolves(slow.secondsUntil('node-1 is lost', async () => (await slow.notReadyNodes()).length > 0));
+  const slowFixture = await ClusterFixture.start(t, 'kubernetes');
+  slowFixture.cluster.crash(slowFixture.activeManager);
+  const takeoverSeconds = await slowFixture.secondsUntil('the standby leads', () => slowFixture.activeManager !== '');
+  t.ok(takeoverSeconds >= 13 && takeoverSeconds <= 18, `the standby leads after ${takeoverSeconds} s`);
+  await slowFixture.advanceSeconds(15);
+  slowFixture.cluster.crash('node-1');
+  await slowFixture.assertNodesStayReady(t, 28);
+  await t.resolves(slowFixture.secondsUntil('node-1 is lost', async () => (await slowFixture.notReadyNodes()).length > 0));
 });

@@ -11,8 +11,8 @@ const seeds = Array.from({ length: Number(process.env.KUBELAB_STORY_SEEDS ?? 1) 
  * The allowed time difference. A reported step is timestamped when a component decides to act, but the
  * observer sees the result only after a write and a watch event.
  */
-const witnessMs = 250;
-const witnessed =
+const observerDelayMs = 250;
+const observableKinds =
   /^(component\.(ended|started)|node\.(notReady|tainted|ready)|pod\.(?!started|unschedulable))/;
 
 /** Compares the reports with everything that has happened since `fromMs`. */
@@ -21,17 +21,17 @@ function assertReportsMatchEvents(
   scene: IncidentCluster,
   incidents: readonly Incident[],
   fromMs: number,
-  slackMs = witnessMs,
+  toleranceMs = observerDelayMs,
 ): void {
   const observedEvents = scene.observedEvents.filter(({ timeMs }) => timeMs >= fromMs);
   const steps = incidents.flatMap((incident) => incident.steps).filter(({ timeMs }) => timeMs >= fromMs);
   const matchesEvent = (step: IncidentStep, event: ObservedEvent) =>
     step.kind === event.kind &&
     step.subject === event.subject &&
-    Math.abs(step.timeMs - event.timeMs) <= slackMs;
+    Math.abs(step.timeMs - event.timeMs) <= toleranceMs;
   t.strictSame(
     steps.filter(
-      (step) => witnessed.test(step.kind) && !step.inferred && !observedEvents.some((event) => matchesEvent(step, event)),
+      (step) => observableKinds.test(step.kind) && !step.inferred && !observedEvents.some((event) => matchesEvent(step, event)),
     ),
     [],
     'every step happened, and at the reported time',
@@ -98,13 +98,13 @@ async function runFault(
   t: Test,
   scene: IncidentCluster,
   injectFault: () => Promise<void>,
-  slackMs?: number,
+  toleranceMs?: number,
 ): Promise<Incident[]> {
   // Times of steps are rounded.
   const fromMs = scene.nowMs - 1;
   await injectFault();
   const incidents = await scene.fetchIncidents();
-  assertReportsMatchEvents(t, scene, incidents, fromMs, slackMs);
+  assertReportsMatchEvents(t, scene, incidents, fromMs, toleranceMs);
   // The start of a pause is estimated from the component's periodic ticks, so the reported time can be early.
   return incidents.filter(({ startMs }) => startMs >= fromMs - 1_000);
 }
@@ -199,9 +199,9 @@ for (const seed of seeds)
         value: '5 s',
       });
       t.match(findStep(incident, 'pod.evicted')?.wait, { value: '30 s', kubernetes: '300 s' });
-      const traces = new Set(evictionSteps.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
-      t.match([...traces], [/^[0-9a-f]{32}$/], 'the failover is traced');
-      t.equal(traces.size, 1, 'the trace continues across timers');
+      const traceIds = new Set(evictionSteps.slice(0, 6).map((kind) => findStep(incident, kind)?.traceId));
+      t.match([...traceIds], [/^[0-9a-f]{32}$/], 'the failover is traced');
+      t.equal(traceIds.size, 1, 'the trace continues across timers');
       await runFault(t, scene, async () => {
         scene.restart('node-1');
         await scene.advanceSeconds(15);

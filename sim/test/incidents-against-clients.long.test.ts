@@ -1,14 +1,14 @@
 import type { Incident } from '@kubelab/history/incidents';
-import { timelineRows, waitedMs } from '@kubelab/history/timeline';
+import { timelineRows, totalTimerWaitMs } from '@kubelab/history/timeline';
 import t from 'tap';
 import { findMismatches } from '../src/incidents/checks.js';
-import { Trial } from '../src/incidents/trial.js';
+import { IncidentTrial } from '../src/incidents/trial.js';
 import type { HistoryBug } from '../src/planted/bugs.js';
 
 // Injects faults into a simulated cluster and compares the incident reports with what clients observed
 // (`truth`). These cases are a sample of `npm run sim -- --stories`.
 
-const trial = await Trial.start(1);
+const trial = await IncidentTrial.start(1);
 
 await t.test('a lost quorum is reported, and waiting for a restart is not counted as a timer', async (t) => {
   const { truth, incidents } = await trial.runSchedule([
@@ -29,9 +29,9 @@ await t.test('a lost quorum is reported, and waiting for a restart is not counte
     notes: [/no quorum for 13\.0 s/, /wait 13\.0 s for etcd-raft-\d to be brought back/],
     overlapping: [{ id: firstIncident?.id }],
   });
-  const waited = (incident: Incident) =>
-    waitedMs(timelineRows(incident, { all: true }), incident.recoveredMs ?? 0);
-  t.ok(incidents.every((incident) => waited(incident) < 2_500));
+  const timerWaitMs = (incident: Incident) =>
+    totalTimerWaitMs(timelineRows(incident, { all: true }), incident.recoveredMs ?? 0);
+  t.ok(incidents.every((incident) => timerWaitMs(incident) < 2_500));
 });
 
 await t.test('the incidents of a dead node and a paused leader agree with the clients', async (t) => {

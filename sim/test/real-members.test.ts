@@ -18,7 +18,7 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
     ...memberNames.map((name) => ({ name, commonName: name, organizations: ['kubelab:etcd-members'], hosts })),
     { name: 'api', commonName: 'apiserver-0', organizations: ['kubelab:apiservers'], hosts },
   ]);
-  const tlsOf = (name: string) =>
+  const loadTlsFor = (name: string) =>
     loadTls(world, {
       caFile: `${directory}/ca.crt`,
       certFile: `${directory}/${name}.crt`,
@@ -49,7 +49,7 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
       return startEtcdRaft(world, {
         name,
         listen,
-        tls: await tlsOf(name),
+        tls: await loadTlsFor(name),
         telemetry,
         links,
         debug,
@@ -60,7 +60,7 @@ t.test('three members elect a leader, commit, replace a killed leader, and a wat
   );
   const store = connectStore(
     { world, telemetry, links: createLinks() },
-    { addresses, tls: await tlsOf('api') },
+    { addresses, tls: await loadTlsFor('api') },
   );
   t.teardown(async () => {
     await store.close();

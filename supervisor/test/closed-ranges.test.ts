@@ -14,20 +14,20 @@ import {
   countIcmpErrors,
   createNetworkNamespace,
   readProjectFile,
-  sysctlsOf,
-  twoMachines,
+  sysctlCommandsOf,
+  createTwoMachines,
 } from './two-machines.js';
 
 async function testContainerCluster(t: Test) {
-  const { firstMachine, secondMachine, countLeaks } = await twoMachines(t);
+  const { firstMachine, secondMachine, countLeaks } = await createTwoMachines(t);
   const { clusterCidr, serviceCidr, loadBalancerCidr } = containerRanges;
   const addresses = [clusterCidr, serviceCidr, loadBalancerCidr].map((range) =>
     range.replace('0.0/16', '2.7'),
   );
   t.equal(countLeaks(...addresses), 3, 'the counter works');
-  const withoutCapabilities = `setpriv --bounding-set=-net_admin --inh-caps=-all '${blockRangesScript}'`;
-  t.throws(() => firstMachine.run(withoutCapabilities), 'a component without NET_ADMIN has to wait');
-  firstMachine.run(`'${blockRangesScript}'; ${withoutCapabilities}`);
+  const unprivilegedCommand = `setpriv --bounding-set=-net_admin --inh-caps=-all '${blockRangesScript}'`;
+  t.throws(() => firstMachine.run(unprivilegedCommand), 'a component without NET_ADMIN has to wait');
+  firstMachine.run(`'${blockRangesScript}'; ${unprivilegedCommand}`);
   t.equal(countLeaks(...addresses), 0);
   t.equal(countLeaks('198.51.100.1'), 1, 'other networks are still reached');
   firstMachine.run('ip route add 10.244.2.0/24 via 192.0.2.2');
@@ -37,13 +37,13 @@ async function testContainerCluster(t: Test) {
 }
 
 async function testIcmpErrors(t: Test) {
-  const { router, firstMachine, secondMachine, countLeaks } = await twoMachines(t);
+  const { router, firstMachine, secondMachine, countLeaks } = await createTwoMachines(t);
   countIcmpErrors(router);
   firstMachine.run(
     `'${blockRangesScript}'; ip addr add 10.244.1.5 dev lo; ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`,
   );
   t.ok(countLeaks('10.244.2.7') > 0, 'the counter works');
-  for (const { run } of [firstMachine, secondMachine]) run(sysctlsOf('docker-compose.yml'));
+  for (const { run } of [firstMachine, secondMachine]) run(sysctlCommandsOf('docker-compose.yml'));
   firstMachine.run(`ip route flush type unreachable; '${blockRangesScript}'`);
   t.equal(countLeaks('10.244.2.8', '10.244.2.9'), 0);
   secondMachine.run(`'${blockRangesScript}'; ip route add 10.244.2.7 via 192.0.2.254`);
@@ -51,7 +51,7 @@ async function testIcmpErrors(t: Test) {
 }
 
 async function testInterruptedScript(t: Test) {
-  const { firstMachine, secondMachine, countLeaks } = await twoMachines(t);
+  const { firstMachine, secondMachine, countLeaks } = await createTwoMachines(t);
   firstMachine.run(`'${blockRangesScript}'; ip route add 10.244.2.0/24 via 192.0.2.2`);
   // Stops the script right after it has installed its rules.
   secondMachine.run(`sysctl -w net.ipv4.ip_forward=1
@@ -60,22 +60,22 @@ async function testInterruptedScript(t: Test) {
 }
 
 async function testResponsePackets(t: Test) {
-  const { router, firstMachine, secondMachine, countLeaks } = await twoMachines(t);
+  const { router, firstMachine, secondMachine, countLeaks } = await createTwoMachines(t);
   countIcmpErrors(router);
-  firstMachine.run(`${sysctlsOf('docker-compose.yml')}; '${blockRangesScript}'
+  firstMachine.run(`${sysctlCommandsOf('docker-compose.yml')}; '${blockRangesScript}'
     ip addr add 10.244.1.5 dev lo; ip route add 192.0.2.2 dev eth0 src 10.244.1.5`);
   t.equal(countLeaks('192.0.2.2'), 1, 'the counter works');
-  secondMachine.run(sysctlsOf('docker-compose.yml'));
+  secondMachine.run(sysctlCommandsOf('docker-compose.yml'));
   t.equal(countLeaks('192.0.2.2'), 0);
 }
 
 async function testOtherNetworks(t: Test) {
-  const { firstMachine, secondMachine, countLeaksFrom } = await twoMachines(t);
+  const { firstMachine, secondMachine, countLeaksFrom } = await createTwoMachines(t);
   for (const [machine, script] of [
     [firstMachine, blockRangesScript],
     [secondMachine, join(blockRangesScript, '../compose/raise-ttl.sh')],
   ] as const) {
-    machine.run(sysctlsOf('docker-compose.yml'));
+    machine.run(sysctlCommandsOf('docker-compose.yml'));
     t.equal(countLeaksFrom(machine, ['198.51.100.1']), 0);
     machine.run(`'${script}'; '${script}'`);
     t.equal(countLeaksFrom(machine, ['198.51.100.1']), 1, script);
@@ -83,21 +83,21 @@ async function testOtherNetworks(t: Test) {
 }
 
 async function testSwarm(t: Test) {
-  const { router, firstMachine, secondMachine, countLeaks } = await twoMachines(t);
+  const { router, firstMachine, secondMachine, countLeaks } = await createTwoMachines(t);
   countIcmpErrors(router);
-  for (const { run } of [firstMachine, secondMachine]) run(sysctlsOf('deploy/swarm/stack.yml'));
+  for (const { run } of [firstMachine, secondMachine]) run(sysctlCommandsOf('deploy/swarm/stack.yml'));
   firstMachine.run(`'${blockRangesScript}'; ip addr add 10.244.1.5 dev lo
     ip route add 10.244.2.0/24 via 192.0.2.2 src 10.244.1.5`);
   t.equal(countLeaks('10.244.2.7'), 0, 'nothing leaks through a container that has not run the script');
-  secondMachine.run(sysctlsOf('deploy/swarm/namespace.yml'));
+  secondMachine.run(sysctlCommandsOf('deploy/swarm/namespace.yml'));
   t.ok(countLeaks('10.244.2.8') > 0, 'packets leak with namespace.yml, as docs/reference/ports.md documents');
-  secondMachine.run(`${sysctlsOf('deploy/swarm/stack.yml')}; '${blockRangesScript}'; ip addr add 10.244.2.7 dev lo
+  secondMachine.run(`${sysctlCommandsOf('deploy/swarm/stack.yml')}; '${blockRangesScript}'; ip addr add 10.244.2.7 dev lo
     ip route add 10.244.1.0/24 via 192.0.2.1`);
   t.throws(() => firstMachine.run('echo >/dev/tcp/10.244.2.7/9'), /refused/, 'pods that are processes are reached');
 }
 
 async function testDocumentedRoute(t: Test) {
-  const { firstMachine, countLeaks } = await twoMachines(t);
+  const { firstMachine, countLeaks } = await createTwoMachines(t);
   const hollowPodIps = ['10.128.0.2', '10.167.15.2'];
   t.equal(countLeaks(...hollowPodIps), 2, 'the counter works');
   firstMachine.run(/`sudo (ip route .*?)`/.exec(readProjectFile('docs/reference/ports.md'))?.[1] ?? 'false');
@@ -105,7 +105,7 @@ async function testDocumentedRoute(t: Test) {
 }
 
 async function testProcessCluster(t: Test) {
-  const { firstMachine, countLeaks, countLeaksFrom } = await twoMachines(t);
+  const { firstMachine, countLeaks, countLeaksFrom } = await createTwoMachines(t);
   const realWorld = createRealWorld({ host: 'test' });
   const run: World['processes']['run'] = (options) =>
     realWorld.processes.run({
@@ -124,7 +124,7 @@ async function testProcessCluster(t: Test) {
   };
   const sameRangesCluster = { ...cluster, port: 6444 };
   const listUnreachableRoutes = () => firstMachine.run('ip route show type unreachable; ip -6 route show type unreachable');
-  for (const starting of [cluster, sameRangesCluster]) await blockRanges(world, starting);
+  for (const options of [cluster, sameRangesCluster]) await blockRanges(world, options);
   await unblockRanges(world, sameRangesCluster);
   t.equal(
     countLeaks('10.64.2.7', '10.96.0.10'),
@@ -132,7 +132,7 @@ async function testProcessCluster(t: Test) {
     'the ranges stay blocked after another cluster with the same ranges stops',
   );
   t.match(listUnreachableRoutes(), 'fd6b:7562:6500::/48');
-  for (const stopping of [cluster, cluster]) await unblockRanges(world, stopping);
+  for (const options of [cluster, cluster]) await unblockRanges(world, options);
   t.equal(listUnreachableRoutes(), '');
   t.equal(countLeaks('10.64.2.7'), 1, 'the counter works');
 
@@ -144,7 +144,7 @@ async function testProcessCluster(t: Test) {
 
   const hollowCluster = { ...cluster, hollowNodes: 259 };
   const originalRules = firstMachine.run('ip rule add priority 9 from 10.64.0.0/16 table 9; ip rule');
-  for (const starting of [hollowCluster, hollowCluster]) await blockRanges(world, starting);
+  for (const options of [hollowCluster, hollowCluster]) await blockRanges(world, options);
   t.equal(countLeaks('10.128.0.2'), 1, 'host programs can still reach the hollow pod range');
   const pod = await createNetworkNamespace(t);
   firstMachine.run(`ip link add pod up type veth peer name eth0 netns ${pod.pid}; ip addr add 10.64.1.1/24 dev pod`);

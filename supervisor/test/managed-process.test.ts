@@ -39,13 +39,13 @@ t.test('an oversized output file is truncated, and still shows why the component
     },
   );
   await component.start();
-  const size = () => statSync(join(folder, 'talkative-0.err')).size;
+  const outputFileSize = () => statSync(join(folder, 'talkative-0.err')).size;
   while (!existsSync(join(folder, 'talked'))) await realWorld.timers.sleep(10);
-  while (size() > 0) await realWorld.timers.sleep(10);
+  while (outputFileSize() > 0) await realWorld.timers.sleep(10);
   await component.stop(10_000);
   while (component.lastError === undefined) await realWorld.timers.sleep(10);
   t.equal(component.lastError, 'the reason');
-  t.equal(size(), 'the reason'.length);
+  t.equal(outputFileSize(), 'the reason'.length);
 });
 
 t.test('a component reports that it is ready, and waiting callers get a response immediately', async (t) => {
@@ -62,12 +62,12 @@ t.test('a component reports that it is ready, and waiting callers get a response
   const timers = { ...world.timers, setTimeout: (work: () => void) => world.timers.setTimeout(work, hourMs) };
   const getReportedStatuses = () => [statusFromNotification(component)];
   let passesStatusCheck = false;
-  const status = async () => ({
+  const queryStatus = async () => ({
     ready: passesStatusCheck,
     api: '',
     components: getReportedStatuses().map((status) => ({ ...status, ready: passesStatusCheck })),
   });
-  const progress = createProgress(timers, getReportedStatuses, status, '');
+  const progress = createProgress(timers, getReportedStatuses, queryStatus, '');
   const component = new ManagedProcess(
     {
       world,

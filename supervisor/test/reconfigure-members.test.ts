@@ -13,7 +13,7 @@ const memberNames = (...numbers: number[]) => numbers.map((number) => `etcd-raft
 
 async function startStore(seed: number): Promise<SimulatedStore> {
   const store = new SimulatedStore(seed);
-  store.up();
+  store.startAll();
   await store.advanceTime(3_000);
   return store;
 }
@@ -38,17 +38,17 @@ function startWriting(store: SimulatedStore) {
     timer.cancel();
     const expectedKeys = [...acknowledgedKeys];
     const { kvs } = await store.run(client.range({ key: Buffer.from('/k/'), rangeEnd: Buffer.from('/k0') }));
-    const stored = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
-    return { written: expectedKeys.length, lostKeys: expectedKeys.filter((name) => !stored.has(name)) };
+    const storedKeys = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
+    return { writeCount: expectedKeys.length, lostKeys: expectedKeys.filter((name) => !storedKeys.has(name)) };
   };
 }
 
-const seeds = Number(process.env.KUBELAB_RESHAPE_SEEDS ?? 2);
+const seedCount = Number(process.env.KUBELAB_RESHAPE_SEEDS ?? 2);
 
 t.test(
   'membership changes finish even if the supervisor, or every process, is killed at any time',
   async (t) => {
-    for (let seed = 1; seed <= seeds; seed += 1) {
+    for (let seed = 1; seed <= seedCount; seed += 1) {
       const store = await startStore(seed);
       const finishWriting = startWriting(store);
       const { random } = store.simulation.world('killer');
@@ -61,7 +61,7 @@ t.test(
             (change === addMember || kills > 0 ? 0 : 500) + random.int(random.int(2) === 0 ? 40 : 1_500),
           );
           for (const name of ['supervisor', ...(random.int(3) === 0 ? store.memberNames : [])]) store.kill(name);
-          store.up();
+          store.startAll();
         }
         await store.waitForChanges();
         await store.advanceTime(3_000);
@@ -71,8 +71,8 @@ t.test(
         [memberNames(1, 3, 4), memberNames(1, 3, 4)],
         `seed ${seed}`,
       );
-      const { written, lostKeys } = await finishWriting();
-      t.ok(written > 50, `${written} writes`);
+      const { writeCount, lostKeys } = await finishWriting();
+      t.ok(writeCount > 50, `${writeCount} writes`);
       t.strictSame(lostKeys, []);
     }
   },
@@ -82,13 +82,13 @@ t.test('a removal that would lose the quorum is refused, but the dead member can
   const store = await startStore(1);
   store.kill('etcd-raft-2');
   await store.advanceTime(3_000);
-  const optionsBefore = store.stored;
+  const optionsBefore = store.storedOptions;
   for (const change of [removeMember(0), replaceMember(0)])
     await t.rejects(
       store.run(store.reconfigurer.accept(change)),
       /need 2 of 2 members, and etcd-raft-2 is down/,
     );
-  t.equal(store.stored, optionsBefore);
+  t.equal(store.storedOptions, optionsBefore);
   for (const change of [removeMember(2), removeMember(0)]) {
     await store.run(store.reconfigurer.accept(change));
     await store.waitForChanges();

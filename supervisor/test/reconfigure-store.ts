@@ -12,11 +12,11 @@ import { instanceNames } from '../src/reconfigure/topology.js';
 
 const addressOf = (host: string) => ({ host, port: 2380 });
 
-function tlsOf(commonName: string, group: string): TlsMaterial {
+function fakeTls(commonName: string, group: string): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: [group] } };
 }
 
-const operatorTls = tlsOf('kubernetes-admin', 'kubelab:operators');
+const operatorTls = fakeTls('kubernetes-admin', 'kubelab:operators');
 
 /**
  * A fixture for membership tests, which runs real etcd members and a real Reconfigurer in simulated time. Its
@@ -25,7 +25,7 @@ const operatorTls = tlsOf('kubernetes-admin', 'kubelab:operators');
 export class SimulatedStore {
   readonly simulation;
   /** The content of cluster.json. */
-  stored: ClusterOptions = {
+  storedOptions: ClusterOptions = {
     port: 6443,
     nodes: 1,
     hollowNodes: 0,
@@ -44,7 +44,7 @@ export class SimulatedStore {
   }
 
   get memberNames(): string[] {
-    return instanceNames(this.stored, 'etcd-raft');
+    return instanceNames(this.storedOptions, 'etcd-raft');
   }
 
   /** Advances virtual time until `work` settles. */
@@ -72,14 +72,14 @@ export class SimulatedStore {
   }
 
   waitForChanges(): Promise<void> {
-    return this.runUntil(() => this.memberNames.every((name) => this.stored.own?.[name]?.phase === undefined));
+    return this.runUntil(() => this.memberNames.every((name) => this.storedOptions.own?.[name]?.phase === undefined));
   }
 
   /** Starts the supervisor, and the members that do not run. */
-  up(): void {
+  startAll(): void {
     const driver: InstanceDriver = {
       apply: async (cluster) => {
-        this.stored = cluster;
+        this.storedOptions = cluster;
       },
       isReady: async (name) => this.#runningMembers.get(name)?.ready() === true,
       start: async (name) => this.start(name),
@@ -92,11 +92,11 @@ export class SimulatedStore {
     this.reconfigurer = startReconfigurer({
       context: this.#createContext('supervisor'),
       tls: operatorTls,
-      cluster: this.stored,
+      cluster: this.storedOptions,
       driver,
     });
     for (const name of this.memberNames)
-      if (this.stored.own?.[name]?.phase !== 'joining' || this.#startedMembers.has(name)) this.start(name);
+      if (this.storedOptions.own?.[name]?.phase !== 'joining' || this.#startedMembers.has(name)) this.start(name);
   }
 
   start(name: string): void {
@@ -112,16 +112,16 @@ export class SimulatedStore {
       processInfo,
       running: () => undefined,
     });
-    const peers = this.memberNames.filter((other) => other === name || !this.stored.own?.[other]?.phase);
+    const peers = this.memberNames.filter((other) => other === name || !this.storedOptions.own?.[other]?.phase);
     startEtcdRaft(context.world, {
       ...context,
       name,
       debug,
       dataDirectory: `/data-${this.#diskGenerations.get(name) ?? 0}`,
       listen: addressOf(name),
-      tls: tlsOf(name, 'kubelab:etcd-members'),
+      tls: fakeTls(name, 'kubelab:etcd-members'),
       initialCluster: Object.fromEntries(peers.map((peer) => [peer, addressOf(peer)])),
-      initialClusterState: this.stored.own?.[name]?.joins ? 'existing' : 'new',
+      initialClusterState: this.storedOptions.own?.[name]?.joins ? 'existing' : 'new',
       hasher: createCheapPasswordHasher(),
     }).then(
       (member) => this.#runningMembers.set(name, member),

@@ -5,13 +5,13 @@ import { connect, createServer, Server, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Service } from '@kubelab/api';
-import { tryPortThrough } from '@kubelab/cloud-controller-manager';
+import { createRemotePortCheck } from '@kubelab/cloud-controller-manager';
 import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
 import { addressKey } from '../src/rootless/contract.js';
 import { parseAuthority, serveEgress } from '../src/rootless/egress.adapter.js';
-import { serveOutside } from '../src/rootless/gateway.adapter.js';
+import { forwardHostSocket } from '../src/rootless/gateway.adapter.js';
 import { findFreeRange, identityMappings, subordinateMappings } from '../src/rootless/id-ranges.js';
 import { join as joinSockets } from '../src/rootless/join.adapter.js';
 import { publishedAddresses } from '../src/rootless/published-services.js';
@@ -19,7 +19,7 @@ import { publishedAddresses } from '../src/rootless/published-services.js';
 const world = createRealWorld({ host: 'rootless-test' });
 
 t.test('in the user namespace, the user is root and has their ranges from /etc/subuid', async (t) => {
-  const subuid = [
+  const subuidLines = [
     'root:1:5',
     '# ann:7:7',
     'ann:100000:65536',
@@ -27,7 +27,7 @@ t.test('in the user namespace, the user is root and has their ranges from /etc/s
     '1001:300000:10',
     'ann:5:0',
   ];
-  t.strictSame(subordinateMappings(subuid.join('\n'), { name: 'ann', id: 1001 }), [
+  t.strictSame(subordinateMappings(subuidLines.join('\n'), { name: 'ann', id: 1001 }), [
     { inside: 0, outside: 1001, count: 1 },
     { inside: 1, outside: 100_000, count: 65_536 },
     { inside: 65_537, outside: 300_000, count: 10 },
@@ -118,7 +118,7 @@ t.test('a client that closes its sending side first receives the whole response'
   const port = await listenOnFreePort(target);
   // Like a server that is received over IPC, this server starts without allowHalfOpen.
   const hostSocket = createServer();
-  const stopForwarding = serveOutside(world, hostSocket, { host: '127.0.0.1', port });
+  const stopForwarding = forwardHostSocket(world, hostSocket, { host: '127.0.0.1', port });
   const client = connect({ port: await listenOnFreePort(hostSocket), host: '127.0.0.1', allowHalfOpen: true });
   client.end(Buffer.alloc(3_000_000));
   t.equal(await readUntilClose(client), '3000000');
@@ -132,7 +132,7 @@ t.test('a connection outlives its published port', async (t) => {
   const target = createServer((socket) => socket.pipe(socket));
   t.teardown(() => target.close());
   const hostSocket = createServer();
-  const stopForwarding = serveOutside(world, hostSocket, { host: '127.0.0.1', port: await listenOnFreePort(target) });
+  const stopForwarding = forwardHostSocket(world, hostSocket, { host: '127.0.0.1', port: await listenOnFreePort(target) });
   const client = connect({ port: await listenOnFreePort(hostSocket), host: '127.0.0.1' });
   await once(target, 'connection');
   stopForwarding();
@@ -148,7 +148,7 @@ t.test('datagrams are forwarded, and each client gets its own responses', async 
   const [target, hostSocket] = [await bindUdp(), await bindUdp()];
   target.on('message', (data, { port }) => target.send(`${data}!`, port, '127.0.0.1'));
   const { port } = hostSocket.address();
-  const stopForwarding = serveOutside(world, hostSocket, { host: '127.0.0.1', port: target.address().port });
+  const stopForwarding = forwardHostSocket(world, hostSocket, { host: '127.0.0.1', port: target.address().port });
   const clients = await Promise.all(['a', 'b'].map(bindUdp));
   const responses = clients.map(async (client, at) => {
     const response = once(client, 'message');
@@ -186,10 +186,10 @@ t.test('the egress socket opens connections with CONNECT, and refuses everything
     await sendRequest('CONNECT 127.96.0.7:5000 HTTP/1.1\r\nhost: x\r\n\r\n'),
     /^HTTP\/1.1 502 EHOSTUNREACH/,
   );
-  const tryOutside = tryPortThrough(path);
-  t.equal(await tryOutside('127.0.0.1', port, 'TCP'), 'inUse');
-  t.equal(await tryOutside('127.0.0.2', port, 'TCP'), undefined);
-  await t.rejects(tryOutside('0.0.0.0', port, 'TCP'), /only CONNECT and GET/);
+  const tryHostPort = createRemotePortCheck(path);
+  t.equal(await tryHostPort('127.0.0.1', port, 'TCP'), 'inUse');
+  t.equal(await tryHostPort('127.0.0.2', port, 'TCP'), undefined);
+  await t.rejects(tryHostPort('0.0.0.0', port, 'TCP'), /only CONNECT and GET/);
   await new Promise((resolve) => target.close(resolve));
   t.match(
     await sendRequest(`CONNECT 127.0.0.1:${port} HTTP/1.1\r\nhost: x\r\n\r\n`),
@@ -242,7 +242,7 @@ t.test('the egress proxy and published ports survive running out of file descrip
   const egress = await serveEgress(join(directory, 'egress'));
   const publishedServer = createServer();
   const port = await listenOnFreePort(publishedServer);
-  const stopForwarding = serveOutside(world, publishedServer, { host: '127.0.0.1', port });
+  const stopForwarding = forwardHostSocket(world, publishedServer, { host: '127.0.0.1', port });
   t.equal(servers.length, 2);
   // Node.js emits an error for each failed accept(2). Emit two, to check that the handler stays installed.
   for (const _ of [1, 2])

@@ -26,7 +26,7 @@ export async function createNetworkNamespace(t: Test) {
  * Creates two network namespaces that act as machines. Their default route leads to a router that counts and
  * drops every outbound packet.
  */
-export async function twoMachines(t: Test) {
+export async function createTwoMachines(t: Test) {
   const [router, firstMachine, secondMachine] = await Promise.all([createNetworkNamespace(t), createNetworkNamespace(t), createNetworkNamespace(t)]);
   router.run(`ip link add lan up type bridge; ip addr add 192.0.2.254/24 dev lan
     ip link add out up type bridge; ip route add default dev out
@@ -45,12 +45,12 @@ export async function twoMachines(t: Test) {
   };
   // The bridge's ports need a moment until they forward. A refused TCP connection proves that packets pass in
   // both directions.
-  for (const [{ run }, to] of [
+  for (const [{ run }, lastOctet] of [
     [firstMachine, 2],
     [firstMachine, 254],
     [secondMachine, 254],
   ] as const)
-    run(`echo >/dev/tcp/192.0.2.${to}/9 || :`);
+    run(`echo >/dev/tcp/192.0.2.${lastOctet}/9 || :`);
   const countLeaks = (...addresses: readonly string[]) => countLeaksFrom(firstMachine, addresses);
   return { router, firstMachine, secondMachine, countLeaks, countLeaksFrom };
 }
@@ -68,7 +68,7 @@ export const readProjectFile = (path: string) =>
   readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
 /** Returns commands that apply the sysctls of a compose file. */
-export function sysctlsOf(path: string): string {
+export function sysctlCommandsOf(path: string): string {
   const settings = [...readProjectFile(path).matchAll(/net\.ipv4\.(\w+): "(\d+)"/g)];
   return settings.map(([, name, value]) => `echo ${value} >/proc/sys/net/ipv4/${name}`).join('\n');
 }

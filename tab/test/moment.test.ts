@@ -39,7 +39,7 @@ t.test('a link that was truncated anywhere is refused', async (t) => {
 });
 
 t.test('invalid inputs are refused', async (t) => {
-  const wrong = [
+  const invalidInputs = [
     '{}',
     '[null]',
     '[[0,{"type":"constructor"}]]',
@@ -49,7 +49,7 @@ t.test('invalid inputs are refused', async (t) => {
     '[[0,{"type":"request","method":"POST","url":"/dashboard/token","headers":{}}]]',
     '[[0,{"type":"call","component":"a","method":"b","head":null}]]',
   ];
-  for (const json of wrong) t.throws(() => decodeMoment(makeLink(json)), /damaged/, json);
+  for (const json of invalidInputs) t.throws(() => decodeMoment(makeLink(json)), /damaged/, json);
 });
 
 t.test('a link that exceeds a limit gets an error that names the limit', async (t) => {

@@ -1,8 +1,8 @@
 import t from 'tap';
-import { advanceTime, shell, startRun } from './support.js';
+import { advanceTime, runShell, startRun } from './support.js';
 
 const run = await startRun();
-const sh = async (line: string) => (await shell(run, line)).output;
+const sh = async (line: string) => (await runShell(run, line)).output;
 const pinToNodeFlag = (nodeName: string) =>
   `--overrides='${JSON.stringify({ spec: { nodeName, tolerations: [{ operator: 'Exists' }] } })}'`;
 
@@ -37,7 +37,7 @@ for (const [command, makesNodeNotReady] of [
       await advanceTime(run, 25_000);
       t.match(await sh('kubectl get node node-1'), 'NotReady');
     }
-    t.match(await shell(run, 'kubelab chaos heal'), { code: 0 });
+    t.match(await runShell(run, 'kubelab chaos heal'), { code: 0 });
     await advanceTime(run, makesNodeNotReady ? 12_000 : 500);
     for (const host of ['web', podIp]) t.match(await fetchFromClient(host), 'Welcome to nginx', host);
   });
@@ -69,13 +69,13 @@ t.test('a Fault object records its pods, and ignores later label changes', async
     };
     return sh(`echo '${JSON.stringify(fault)}' | kubectl apply -f -; sleep 1`);
   };
-  const status = async (name: string) => JSON.parse(await sh(`kubectl get fault ${name} -o json`)).status;
+  const getFaultStatus = async (name: string) => JSON.parse(await sh(`kubectl get fault ${name} -o json`)).status;
   await applyFault('primary', 'role=primary');
   await applyFault('nobody', 'role=former');
   await sh('kubectl label pod web role=former --overwrite; kubectl label fault nobody seen=yes; sleep 1');
   t.match(await fetchFromClient(podIp), /timed out/);
-  t.strictSame((await status('primary')).pods, ['default/web']);
-  t.match(await status('nobody'), { phase: 'Failed', message: 'no pod matches default/role=former' });
+  t.strictSame((await getFaultStatus('primary')).pods, ['default/web']);
+  t.match(await getFaultStatus('nobody'), { phase: 'Failed', message: 'no pod matches default/role=former' });
   await sh('kubectl delete faults --all');
   t.match(await fetchFromClient(podIp), 'Welcome to nginx');
 });
@@ -91,7 +91,7 @@ t.test('a fault can target a zone, and reports flags that do not apply', async (
     await sh('kubelab chaos inject disk node-2 --fsync-delay 1ms --whole-node'),
     /--whole-node does not apply[\s\S]*do not reach pod volumes/,
   );
-  t.match(await shell(run, 'kubelab chaos inject isolate node-2 --loss 5%'), {
+  t.match(await runShell(run, 'kubelab chaos inject isolate node-2 --loss 5%'), {
     code: 2,
     output: '--loss does not apply',
   });

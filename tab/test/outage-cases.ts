@@ -11,7 +11,7 @@ export interface OutageCase {
    * Texts that both `kubelab why` and the incident report must contain. Empty if the change must not open an
    * incident.
    */
-  readonly tells: readonly (string | RegExp)[];
+  readonly expectedTexts: readonly (string | RegExp)[];
   /** The outage shows only if a client connects. */
   readonly needsClient?: true;
 }
@@ -24,8 +24,8 @@ const patchContainer = (fields: object) => patchPodSpec({ containers: [{ name: '
 const applyPolicy = (spec: object) => applyCommand('networking.k8s.io/v1', 'NetworkPolicy', 'deny', { spec });
 const deletePods = 'sleep 2; K delete pods -l app=web --wait=false';
 const labels = { app: 'web' };
-const wrongSelector = patchCommand('service web', { selector: { app: 'wbe' } });
-const wrongImage = 'K set image deployment/web web=missing:2';
+const breakSelector = patchCommand('service web', { selector: { app: 'wbe' } });
+const breakImage = 'K set image deployment/web web=missing:2';
 const selectorDiff = 'spec.selector: {"app":"web"} -> {"app":"wbe"}';
 const imageDiff = 'image: "kubelab/echo" -> "missing:2"';
 const webContainer = {
@@ -57,7 +57,7 @@ export const deployApplication = [
   'K expose deployment web --port=80 --target-port=8080',
 ].join('; ');
 
-const webhook = {
+const unreachableWebhook = {
   name: 'check.example.com',
   admissionReviewVersions: ['v1'],
   sideEffects: 'None',
@@ -66,7 +66,7 @@ const webhook = {
   rules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }],
 };
 
-const workload = (kind: string, name: string, spec: object = {}) =>
+const applyWorkload = (kind: string, name: string, spec: object = {}) =>
   applyCommand('apps/v1', kind, name, {
     spec: {
       selector: { matchLabels: { app: name } },
@@ -85,11 +85,11 @@ const pvcSpec = {
 
 /** Commands that create broken StatefulSets, a DaemonSet, a CronJob and a PVC. */
 export const breakOtherKinds = [
-  workload('StatefulSet', 'undone'),
-  workload('StatefulSet', 'canary', { updateStrategy: { rollingUpdate: { partition: 1 } } }),
-  workload('StatefulSet', 'manual', { updateStrategy: { type: 'OnDelete' } }),
-  workload('StatefulSet', 'db', { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: pvcSpec }] }),
-  workload('DaemonSet', 'agent'),
+  applyWorkload('StatefulSet', 'undone'),
+  applyWorkload('StatefulSet', 'canary', { updateStrategy: { rollingUpdate: { partition: 1 } } }),
+  applyWorkload('StatefulSet', 'manual', { updateStrategy: { type: 'OnDelete' } }),
+  applyWorkload('StatefulSet', 'db', { volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: pvcSpec }] }),
+  applyWorkload('DaemonSet', 'agent'),
   applyCommand('v1', 'PersistentVolumeClaim', 'own', { spec: pvcSpec }),
   `K create cronjob report --image=busybox --schedule='0 3 * * *' -- true`,
   'sleep 2',
@@ -101,33 +101,33 @@ export const breakOtherKinds = [
 ].join('; ');
 
 export const outageCases: Readonly<Record<string, OutageCase>> = {
-  selector: { change: `${wrongSelector}; K label service web team=a`, tells: [selectorDiff] },
+  selector: { change: `${breakSelector}; K label service web team=a`, expectedTexts: [selectorDiff] },
   port: {
     change: patchCommand('service web', { ports: [{ port: 80, targetPort: 8081 }] }),
-    tells: ['targetPort: 8080 -> 8081'],
+    expectedTexts: ['targetPort: 8080 -> 8081'],
     needsClient: true,
   },
   'port-name': {
     change: patchCommand('service web', { ports: [{ port: 80, targetPort: 'htp' }] }),
-    tells: ['targetPort: 8080 -> "htp"'],
+    expectedTexts: ['targetPort: 8080 -> "htp"'],
   },
   'port-gone': {
     change: `${patchCommand('service web', { ports: [{ port: 81, targetPort: 8080 }] })} --type=merge`,
-    tells: ['port: 80 -> 81'],
+    expectedTexts: ['port: 80 -> 81'],
     needsClient: true,
   },
   image: {
-    change: `${wrongImage}; ${patchContainer({ env: [{ name: 'HARMLESS', value: '1' }] })}`,
-    tells: [imageDiff],
+    change: `${breakImage}; ${patchContainer({ env: [{ name: 'HARMLESS', value: '1' }] })}`,
+    expectedTexts: [imageDiff],
   },
   rolling: {
-    change: `${patchCommand('deployment web', { strategy: { type: 'RollingUpdate' } })}; ${wrongImage}`,
+    change: `${patchCommand('deployment web', { strategy: { type: 'RollingUpdate' } })}; ${breakImage}`,
     whyTarget: 'deploy/web',
-    tells: [imageDiff, 'rollout'],
+    expectedTexts: [imageDiff, 'rollout'],
   },
   command: {
     change: patchContainer({ command: ['no-such-program'] }),
-    tells: ['command: (not set) -> ["no-such-program"]'],
+    expectedTexts: ['command: (not set) -> ["no-such-program"]'],
   },
   crash: {
     change: patchContainer({
@@ -135,71 +135,71 @@ export const outageCases: Readonly<Record<string, OutageCase>> = {
       imagePullPolicy: 'IfNotPresent',
       command: ['sh', '-c', 'exit 3'],
     }),
-    tells: ['exit code 3', '"exit 3"]'],
+    expectedTexts: ['exit code 3', '"exit 3"]'],
   },
   probe: {
     change: patchContainer({ readinessProbe: { tcpSocket: { port: 81 }, periodSeconds: 2 } }),
-    tells: ['Readiness probe failed', 'port: (not set) -> 81'],
+    expectedTexts: ['Readiness probe failed', 'port: (not set) -> 81'],
   },
   liveness: {
     change: patchContainer({ livenessProbe: { tcpSocket: { port: 81 }, periodSeconds: 1 } }),
-    tells: ['Liveness probe failed', 'port: (not set) -> 81'],
+    expectedTexts: ['Liveness probe failed', 'port: (not set) -> 81'],
   },
   resources: {
     change: patchContainer({ resources: { requests: { cpu: '500' } } }),
-    tells: ['Insufficient cpu', 'cpu: (not set) -> "500"'],
+    expectedTexts: ['Insufficient cpu', 'cpu: (not set) -> "500"'],
   },
   placement: {
     change: patchPodSpec({ nodeSelector: { disk: 'ssd' } }),
-    tells: ['nodeSelector: (not set) -> {"disk":"ssd"}'],
+    expectedTexts: ['nodeSelector: (not set) -> {"disk":"ssd"}'],
   },
   config: {
     change: `K delete configmap settings; ${deletePods}`,
-    tells: [/delete[sd] ConfigMap config\/settings/],
+    expectedTexts: [/delete[sd] ConfigMap config\/settings/],
   },
   'secret-key': {
     change: `K patch secret keys -p '{"data":{"word":null}}'; ${deletePods}`,
-    tells: ['has no key word', 'data.word: (not kept) -> (not set)'],
+    expectedTexts: ['has no key word', 'data.word: (not kept) -> (not set)'],
   },
   'secret-name': {
     change: patchContainer({ envFrom: [{ secretRef: { name: 'other' } }] }),
-    tells: ['other does not exist', 'secretRef.name: (not set) -> "other"'],
+    expectedTexts: ['other does not exist', 'secretRef.name: (not set) -> "other"'],
   },
   claim: {
     change: patchPodSpec({ volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] }),
-    tells: ['claim/data does not exist', 'claimName: (not set) -> "data"'],
+    expectedTexts: ['claim/data does not exist', 'claimName: (not set) -> "data"'],
   },
   quota: {
     change: `${applyCommand('v1', 'ResourceQuota', 'none', { spec: { hard: { pods: '0' } } })}; ${deletePods}`,
-    tells: [/create[sd] ResourceQuota quota\/none/, 'spec.hard.pods: "0"'],
+    expectedTexts: [/create[sd] ResourceQuota quota\/none/, 'spec.hard.pods: "0"'],
   },
-  policy: { change: applyPolicy({ podSelector: {} }), tells: [/create[sd] NetworkPolicy policy\/deny/] },
+  policy: { change: applyPolicy({ podSelector: {} }), expectedTexts: [/create[sd] NetworkPolicy policy\/deny/] },
   'policy-peer': {
     change: applyPolicy({
       podSelector: {},
       ingress: [{ from: [{ podSelector: { matchLabels: { app: 'other' } } }] }],
     }),
-    tells: [/create[sd] NetworkPolicy policy-peer\/deny/],
+    expectedTexts: [/create[sd] NetworkPolicy policy-peer\/deny/],
     needsClient: true,
   },
   webhook: {
-    change: `${applyCommand('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'check', { webhooks: [webhook] })}; ${deletePods}`,
-    tells: ['failed calling webhook', /create[sd] ValidatingWebhookConfiguration check/],
+    change: `${applyCommand('admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'check', { webhooks: [unreachableWebhook] })}; ${deletePods}`,
+    expectedTexts: ['failed calling webhook', /create[sd] ValidatingWebhookConfiguration check/],
   },
   zero: {
     change: 'K scale deployment web --replicas=0',
-    tells: ['spec.replicas: 1 -> 0'],
+    expectedTexts: ['spec.replicas: 1 -> 0'],
     needsClient: true,
   },
-  two: { change: `${wrongSelector}; ${wrongImage}`, tells: [selectorDiff, imageDiff] },
+  two: { change: `${breakSelector}; ${breakImage}`, expectedTexts: [selectorDiff, imageDiff] },
   good: {
     change: patchContainer({
       readinessProbe: { tcpSocket: { port: 8080 }, initialDelaySeconds: 5, periodSeconds: 1 },
     }),
-    tells: [],
+    expectedTexts: [],
     needsClient: true,
   },
-  job: { change: 'K create job once --image=busybox -- true', whyTarget: 'job/once', tells: [] },
-  deletion: { change: 'K delete deployment web', tells: [], needsClient: true },
-  unused: { change: 'K scale deployment web --replicas=0', tells: [] },
+  job: { change: 'K create job once --image=busybox -- true', whyTarget: 'job/once', expectedTexts: [] },
+  deletion: { change: 'K delete deployment web', expectedTexts: [], needsClient: true },
+  unused: { change: 'K scale deployment web --replicas=0', expectedTexts: [] },
 };

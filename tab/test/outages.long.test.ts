@@ -1,15 +1,15 @@
 import t from 'tap';
 import { deployApplication, breakOtherKinds, outageCases } from './outage-cases.js';
-import { advanceTime, shell, startRun } from './support.js';
+import { advanceTime, runShell, startRun } from './support.js';
 
 const run = await startRun();
 /** Runs a command in the simulated cluster's terminal. `K` stands for `kubectl -n NAMESPACE`. */
 const sh = async (line: string, namespace = 'default') =>
-  (await shell(run, line.replaceAll('K ', `kubectl -n ${namespace} `))).output;
+  (await runShell(run, line.replaceAll('K ', `kubectl -n ${namespace} `))).output;
 /** The later tests need these cases. `KUBELAB_OUTAGES=all` runs every case of outage-cases.ts. */
-const sample = ['selector', 'port', 'image', 'webhook', 'good', 'deletion'];
+const defaultCases = ['selector', 'port', 'image', 'webhook', 'good', 'deletion'];
 const cases = Object.entries(outageCases).filter(
-  ([name]) => process.env.KUBELAB_OUTAGES === 'all' || sample.includes(name),
+  ([name]) => process.env.KUBELAB_OUTAGES === 'all' || defaultCases.includes(name),
 );
 
 async function listIncidents(namespace: string) {
@@ -38,14 +38,14 @@ t.test(
     }
     await advanceTime(run, 3_000);
     for (const [name, { change }] of cases) await sh(change, name);
-    await advanceTime(run, cases.length > sample.length ? 18_000 : 7_000);
-    for (const [name, { tells, whyTarget = 'service/web' }] of cases) {
+    await advanceTime(run, cases.length > defaultCases.length ? 18_000 : 7_000);
+    for (const [name, { expectedTexts, whyTarget = 'service/web' }] of cases) {
       const whyOutput = await sh(`kubelab why ${whyTarget} -n ${name}`);
       const report = await readReports(name);
       // The case `two` makes two breaking changes, so its incident count is not checked.
       if (name !== 'two')
-        t.equal((await listIncidents(name)).length, Math.min(tells.length, 1), `${name}: incidents`);
-      for (const text of tells) for (const output of [whyOutput, report]) t.match(output, text, `${name}: ${text}`);
+        t.equal((await listIncidents(name)).length, Math.min(expectedTexts.length, 1), `${name}: incidents`);
+      for (const text of expectedTexts) for (const output of [whyOutput, report]) t.match(output, text, `${name}: ${text}`);
       t.notMatch(
         whyOutput + report,
         /swordfish|c3dvcmRmaXNo|HARMLESS|labels\.team/,
@@ -136,7 +136,7 @@ t.test('in an exercise, only `why` reveals the cause', async (t) => {
 });
 
 t.test('`kubelab status` shows Services without endpoints, and whether the API serves', async (t) => {
-  t.match(await shell(run, 'kubelab status'), {
+  t.match(await runShell(run, 'kubelab status'), {
     code: 0,
     output: /Service image\/web has no ready endpoint/,
   });

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import t, { type Test } from 'tap';
 import { decodeMoment, encodeMoment } from '../src/run/moment.js';
-import { testSite } from './support.js';
+import { createTestSite } from './support.js';
 import { eventually, FakeDashboard } from './test-page.js';
 
-const site = await testSite();
+const site = await createTestSite();
 const streamUrl = (method: string) => `/dashboard/stream?component=chaos-0&method=${method}`;
-const wireCall = (component: string, method: string, head = {}) =>
+const rpcRequest = (component: string, method: string, head = {}) =>
   ['/dashboard/call', { component, method, head }] as const;
 const pod = {
   apiVersion: 'v1',
@@ -37,15 +37,15 @@ const readRequests: readonly (readonly [string, object?])[] = [
   ['/dashboard/past/logs', {}],
   ['/dashboard/past/usage', { scope: 'nodes' }],
   ...['lab.list', 'exercise.list', 'chaos.list', 'verdict.status'].map((method) =>
-    wireCall('chaos-0', method),
+    rpcRequest('chaos-0', method),
   ),
 ];
 
 /** Sends every kind of read request, and returns the response texts of those that failed. */
 async function readEverything(dashboard: FakeDashboard): Promise<string[]> {
   const queries = ['scheduler-0', 'scheduler-1'].flatMap((name) => [
-    wireCall(name, 'debug.whatIf', { pod }),
-    wireCall(name, 'debug.decisions', { pod: 'default/solo' }),
+    rpcRequest(name, 'debug.whatIf', { pod }),
+    rpcRequest(name, 'debug.decisions', { pod: 'default/solo' }),
   ]);
   await Promise.all([dashboard.call('complete', 'kubectl get pods s'), dashboard.call('pending', 'all')]);
   const responses = await Promise.all([...readRequests, ...queries].map(([url, body]) => dashboard.fetch(url, body)));
@@ -58,10 +58,10 @@ async function readEverything(dashboard: FakeDashboard): Promise<string[]> {
 t.test('reads, watches and speed changes do not affect the simulation', async (t) => {
   const dashboard = openDashboard(t);
   await dashboard.call('setSpeed', 5);
-  const liveOutput = dashboard.socket('/dashboard/live', { contents: true });
-  const watch = dashboard.socket('/api/v1/pods?watch=true');
+  const liveOutput = dashboard.openSocket('/dashboard/live', { contents: true });
+  const watchOutput = dashboard.openSocket('/api/v1/pods?watch=true');
   for (const method of ['chaos.follow', 'verdict.follow', 'exercise.follow'])
-    dashboard.socket(streamUrl(method), {});
+    dashboard.openSocket(streamUrl(method), {});
   const keepReading = async (durationMs: number) => {
     for (let elapsedMs = 0; elapsedMs < durationMs; elapsedMs += 1_000) {
       const nextMs = dashboard.elapsedMs + 1_000;
@@ -84,12 +84,12 @@ t.test('reads, watches and speed changes do not affect the simulation', async (t
     await dashboard.call('run', line);
     await keepReading(2_000);
   }
-  await dashboard.fetch(...wireCall('chaos-0', 'verdict.start', { clients: 1 }));
+  await dashboard.fetch(...rpcRequest('chaos-0', 'verdict.start', { clients: 1 }));
   await keepReading(2_000);
   await dashboard.call('pause');
   t.strictSame(await readEverything(dashboard), [], 'all reads work during a pause');
   t.equal((await logResponse).status, 200);
-  t.match(watch(), '"phase":"Running"');
+  t.match(watchOutput(), '"phase":"Running"');
   await eventually(() => liveOutput().includes('"traffic"') && liveOutput().includes('"raft"'));
   t.strictSame(dashboard.inputLabels, ['POST /api/v1/namespaces/default/pods', ...commands, 'verdict start']);
 
@@ -120,17 +120,17 @@ t.test('time is paused in a hidden tab, and the dashboard can read objects while
 t.test('a lab that waits for the user continues after a reload', async (t) => {
   const dashboard = openDashboard(t);
   const head = { lab: 'leader-failover', step: true };
-  const events = dashboard.socket(streamUrl('scenario.run'), head);
+  const events = dashboard.openSocket(streamUrl('scenario.run'), head);
   await eventually(() => events() !== '');
   await dashboard.call('pause');
   const replayedDashboard = openDashboard(t, await dashboard.call('moment'));
   t.strictSame(await replayedDashboard.call('openStreams'), [{ component: 'chaos-0', method: 'scenario.run', head }]);
-  const replayedEvents = replayedDashboard.socket(streamUrl('scenario.run'), head);
+  const replayedEvents = replayedDashboard.openSocket(streamUrl('scenario.run'), head);
   await eventually(() => replayedEvents() !== '');
   t.equal(replayedEvents(), events());
   t.equal(replayedDashboard.inputLabels.length, 1, 'the lab is not started twice');
   await dashboard.reload();
-  const reloadedEvents = dashboard.socket(streamUrl('scenario.run'), head);
+  const reloadedEvents = dashboard.openSocket(streamUrl('scenario.run'), head);
   await eventually(() => reloadedEvents() !== '');
   t.equal(reloadedEvents(), events(), 'a worker that outlives the reload repeats the events');
   t.strictSame(dashboard.inputLabels, replayedDashboard.inputLabels, 'the reload has not stopped the lab');
@@ -158,10 +158,10 @@ t.test('invalid inputs are refused by the cluster, and a wrong hash is reported'
     { type: 'request', method: 'PUT', url: '/api/%?%', headers: { traceparent: 'x' }, body: '{' },
     { type: 'command', line: 'kubectl get nodes' },
   ] as const;
-  const timed = inputs.map((input) => ({ atUs: 0, input }));
+  const timedInputs = inputs.map((input) => ({ atUs: 0, input }));
   const dashboard = openDashboard(
     t,
-    encodeMoment({ ...site, seed: 1, atUs: 3e6, hash: '00000000', inputs: timed }),
+    encodeMoment({ ...site, seed: 1, atUs: 3e6, hash: '00000000', inputs: timedInputs }),
   );
   await dashboard.call('pause');
   t.match(dashboard.phases.at(-1), { type: 'ready', notice: /produced different messages/ });

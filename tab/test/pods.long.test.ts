@@ -1,10 +1,10 @@
 import { wireAddressOf } from '@kubelab/sim/control-plane';
 import { dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { runUntilSettled, shell, startRun } from './support.js';
+import { runUntilSettled, runShell, startRun } from './support.js';
 
 const run = await startRun();
-const sh = async (line: string) => (await shell(run, line)).output;
+const sh = async (line: string) => (await runShell(run, line)).output;
 const apply = (object: object) => sh(`kubectl apply -f - <<'END'\n${JSON.stringify(object)}\nEND`);
 
 function createPod(name: string, container: object, spec: object = {}): Promise<string> {

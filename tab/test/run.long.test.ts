@@ -2,12 +2,12 @@ import type { PendingMessage } from '@kubelab/dashboard/tab';
 import t from 'tap';
 import { runLimits } from '../src/run/inputs.js';
 import { decodeMoment, encodeMoment } from '../src/run/moment.js';
-import { advanceTime, shell, startRun } from './support.js';
+import { advanceTime, runShell, startRun } from './support.js';
 
 const run = await startRun(3);
 const currentLeaders = () => run.cluster.processes.filter((member) => member.status().role === 'leader');
 
-async function stepTo(kind: string): Promise<PendingMessage> {
+async function stepUntilPending(kind: string): Promise<PendingMessage> {
   for (;;) {
     const [nextMessage] = (await run.step('election')).pending;
     if (nextMessage === undefined) throw new Error(`no ${kind} was sent`);
@@ -19,12 +19,12 @@ t.test('an election advances message by message, and a dropped vote forces anoth
   await advanceTime(run, 3_000);
   const fault = { kind: 'pause', target: 'leader' };
   await run.apply({ type: 'call', component: 'chaos-0', method: 'chaos.inject', head: { fault } });
-  const vote = await stepTo('RequestVoteReply');
+  const vote = await stepUntilPending('RequestVoteReply');
   t.match(vote, { isDatagram: true, raft: { rejected: false } });
   t.equal(currentLeaders().length, 0);
   const momentBefore = run.moment();
   await run.apply({ type: 'drop', message: vote.id });
-  const nextVote = await stepTo('RequestVoteReply');
+  const nextVote = await stepUntilPending('RequestVoteReply');
   t.equal(nextVote.raft?.term, Number(vote.raft?.term) + 1);
   const { delivered, pending } = await run.step('election');
   t.match(delivered, [{ id: nextVote.id }]);
@@ -53,7 +53,7 @@ t.test('an election advances message by message, and a dropped vote forces anoth
 t.test('a dropped request breaks its connection, and never arrives', async (t) => {
   const body = JSON.stringify({ metadata: { name: 'lost' } });
   const replies: unknown[] = [];
-  await shell(run, 'kubectl get namespaces');
+  await runShell(run, 'kubectl get namespaces');
   await run.apply(
     { type: 'request', method: 'POST', url: '/api/v1/namespaces', headers: {}, body },
     (reply) => void replies.push(reply),
@@ -63,7 +63,7 @@ t.test('a dropped request breaks its connection, and never arrives', async (t) =
   await run.apply({ type: 'drop', message: request?.id ?? 0 });
   await advanceTime(run, 500);
   t.match(replies[0], { status: 503 });
-  t.match(await shell(run, 'kubectl get namespace lost'), { code: 1, output: 'NotFound' });
+  t.match(await runShell(run, 'kubectl get namespace lost'), { code: 1, output: 'NotFound' });
 });
 
 t.test('an input that is too large for a link is refused', async (t) => {

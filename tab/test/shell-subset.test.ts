@@ -5,8 +5,8 @@ import { randomAwkScript, mutatedAwkScript } from './shell-subset/awk-grammar.js
 import { Chooser } from './shell-subset/chooser.js';
 import { mutatedPrintfScript, randomPrintfScript } from './shell-subset/printf-grammar.js';
 import { type ReferenceShell, runReal, runSimulated } from './shell-subset/run-script.js';
-import { mutatedSedScript, sedScript } from './shell-subset/sed-grammar.js';
-import { mutatedShellScript, shellScript } from './shell-subset/sh-grammar.js';
+import { mutatedSedScript, randomSedScript } from './shell-subset/sed-grammar.js';
+import { mutatedShellScript, randomShellScript } from './shell-subset/sh-grammar.js';
 import { randomInputFiles } from './shell-subset/text-grammar.js';
 
 interface Suite {
@@ -20,8 +20,8 @@ interface Suite {
 const seedCount = Number(process.env.KUBELAB_SHELL_SEEDS ?? 1);
 const scriptsPerSeed = 100;
 const suites: readonly Suite[] = [
-  { name: 'sh', generate: shellScript },
-  { name: 'sed', generate: sedScript },
+  { name: 'sh', generate: randomShellScript },
+  { name: 'sed', generate: randomSedScript },
   { name: 'awk', generate: randomAwkScript },
   { name: 'printf', generate: randomPrintfScript, reference: 'dash' },
   { name: 'sh', generate: mutatedShellScript, isMutated: true },
@@ -41,21 +41,21 @@ for (const { name, generate, reference = 'bash', isMutated = false } of suites) 
       const scripts = Array.from({ length: scriptsPerSeed }, () => generate(choose));
       const realResults = runReal(reference, scripts, t.testdir(files));
       const differences: object[] = [];
-      let successes = 0;
+      let successCount = 0;
       for (const [index, script] of scripts.entries()) {
         const realResult = realResults[index];
-        const simulated = await runSimulated(script, files);
-        const isSame = simulated.stdout === realResult?.stdout && simulated.status === realResult.status;
-        const isRefused = /not supported in the browser|unsupported syntax/.test(simulated.stderr);
-        const isRejectedByBoth = simulated.stderr !== '' && simulated.status !== 0 && realResult?.status !== 0;
+        const simulatedResult = await runSimulated(script, files);
+        const isSame = simulatedResult.stdout === realResult?.stdout && simulatedResult.status === realResult.status;
+        const isRefused = /not supported in the browser|unsupported syntax/.test(simulatedResult.stderr);
+        const isRejectedByBoth = simulatedResult.stderr !== '' && simulatedResult.status !== 0 && realResult?.status !== 0;
         const isAccepted = isMutated ? isSame || isRefused || isRejectedByBoth : isSame && !isRefused;
-        if (!isAccepted) differences.push({ script, real: realResult, simulated });
-        if (isSame && simulated.status === 0) successes += 1;
+        if (!isAccepted) differences.push({ script, real: realResult, simulated: simulatedResult });
+        if (isSame && simulatedResult.status === 0) successCount += 1;
       }
       t.strictSame(differences, [], `seed ${seed}`);
       t.ok(
-        successes > scriptsPerSeed / 20,
-        `${successes} scripts succeeded, so not all were refused or invalid`,
+        successCount > scriptsPerSeed / 20,
+        `${successCount} scripts succeeded, so not all were refused or invalid`,
       );
     }
   });

@@ -1,8 +1,8 @@
 import t from 'tap';
-import { advanceTime, runUntilSettled, shell, startRun } from './support.js';
+import { advanceTime, runUntilSettled, runShell, startRun } from './support.js';
 
 const run = await startRun();
-const sh = async (line: string) => (await shell(run, line)).output;
+const sh = async (line: string) => (await runShell(run, line)).output;
 
 /**
  * Starts a command in the browser terminal without waiting for it. Each time the command opens the editor,
@@ -25,14 +25,14 @@ t.test('a Deployment responds through its Service', async (t) => {
   t.match(await sh('curl web'), /Welcome to nginx/);
   t.match(await sh('k logs deploy/web | tail -1'), /"GET \/ HTTP\/1.1" 200/);
   t.match(await sh('nslookup web'), /Name:\tweb.default.svc.cluster.local/);
-  t.strictSame(await shell(run, 'curl nope'), {
+  t.strictSame(await runShell(run, 'curl nope'), {
     code: 6,
     output: 'curl: (6) Could not resolve host: nope\n',
   });
 });
 
 t.test('`kubectl exec` passes input and the exit code, and needs permission', async (t) => {
-  t.match(await shell(run, "echo grün | k exec -i deploy/web -- sh -c 'cat; exit 3'"), {
+  t.match(await runShell(run, "echo grün | k exec -i deploy/web -- sh -c 'cat; exit 3'"), {
     code: 3,
     output: /^grün\n/,
   });
@@ -101,7 +101,7 @@ t.test("kubelab runs the user's scenario, and heals its faults after Ctrl+C", as
   scenario.interrupt.abort();
   t.equal(await scenario.waitForExit(), 130);
   t.match(await sh('sleep 1; kubelab status | grep dns-0'), /running/);
-  t.match(await shell(run, 'kubelab backup'), { code: 2, output: /need a real cluster/ });
+  t.match(await runShell(run, 'kubelab backup'), { code: 2, output: /need a real cluster/ });
 });
 
 t.test('--request-timeout ends a request that gets no response', async (t) => {

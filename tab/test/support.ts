@@ -11,7 +11,7 @@ import { Run } from '../src/run/run.js';
 export const root = fileURLToPath(new URL('../../..', import.meta.url));
 const waitUsMax = 600e6;
 
-export async function testSite(): Promise<Site> {
+export async function createTestSite(): Promise<Site> {
   return {
     version: '0.0.0',
     build: 'test',
@@ -21,7 +21,7 @@ export async function testSite(): Promise<Site> {
 
 /** Returns a ready cluster. It has no real timers, so it needs no teardown. */
 export async function startRun(seed = 1, site?: Site): Promise<Run> {
-  const run = new Run(site ?? (await testSite()), seed);
+  const run = new Run(site ?? (await createTestSite()), seed);
   await run.start();
   return run;
 }
@@ -71,7 +71,7 @@ export async function callComponent<T>(run: Run, component: string, method: stri
 }
 
 /** Runs a shell command until it exits. `output` combines stdout and stderr. */
-export async function shell(run: Run, line: string): Promise<{ code: number; output: string }> {
+export async function runShell(run: Run, line: string): Promise<{ code: number; output: string }> {
   const events: ShellEvent[] = [];
   const listener = (event: ShellEvent) => void events.push(event);
   run.shellListeners.add(listener);

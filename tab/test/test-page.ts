@@ -59,7 +59,7 @@ export class FakeDashboard {
   }
 
   /** Opens a socket. The returned function gives all text received so far. */
-  socket(url: string, head?: object): () => string {
+  openSocket(url: string, head?: object): () => string {
     const replies: Reply[] = [];
     const id = this.#repliesById.push(replies) - 1;
     this.server.receive({ type: 'socket', id, url });

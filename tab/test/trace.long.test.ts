@@ -3,13 +3,13 @@ import type { TraceList } from '@kubelab/history/changes';
 import type { OpenedMessage } from '@kubelab/telemetry/contents';
 import { noBytes } from '@kubelab/wire';
 import t from 'tap';
-import { advanceTime, runUntilSettled, shell, startRun } from './support.js';
+import { advanceTime, runUntilSettled, runShell, startRun } from './support.js';
 
 const run = await startRun();
-const sh = async (line: string) => (await shell(run, line)).output;
+const sh = async (line: string) => (await runShell(run, line)).output;
 
 /** Returns the output of `kubelab trace FLAGS` while `work` runs. */
-async function traced(flags: string, work: () => Promise<unknown>): Promise<string> {
+async function captureTrace(flags: string, work: () => Promise<unknown>): Promise<string> {
   const interrupt = new AbortController();
   const outputChunks: string[] = [];
   const stdout = (text: string) => void outputChunks.push(text);
@@ -34,7 +34,7 @@ const parseMessages = (output: string): OpenedMessage[] =>
     .map((line) => JSON.parse(line));
 
 t.test('a traced binding request shows its purpose, body, response and pod changes', async (t) => {
-  const output = await traced('--bodies --from scheduler', () =>
+  const output = await captureTrace('--bodies --from scheduler', () =>
     sh('kubectl create deployment web --image=nginx'),
   );
   t.match(
@@ -53,7 +53,7 @@ t.test('a traced binding request shows its purpose, body, response and pod chang
 
 t.test('a write is decoded in API, etcd, Raft and watch messages', async (t) => {
   const messages = parseMessages(
-    await traced('--bodies --all -o json', () => sh('kubectl scale deploy/web --replicas=2')),
+    await captureTrace('--bodies --all -o json', () => sh('kubectl scale deploy/web --replicas=2')),
   );
   const findScaleMessage = (kind: string) =>
     messages.find((message) => message.kind === kind && JSON.stringify(message).includes('"replicas":2'));
@@ -109,7 +109,7 @@ t.test('no traced message reveals a Secret value, in any encoding', async (t) =>
     [`k set env deploy/web PIN=${secretValue}`, 'updated'],
     ['k delete secret db', 'deleted'],
   ] as const;
-  const output = await traced('--bodies --all -o json', async () => {
+  const output = await captureTrace('--bodies --all -o json', async () => {
     for (const [line, expected] of steps) t.match(await sh(line), expected, line.slice(0, 40));
   });
   const encodings = [
@@ -133,12 +133,12 @@ t.test('no traced message reveals a Secret value, in any encoding', async (t) =>
 });
 
 t.test('an apply and the history of an object are traced', async (t) => {
-  t.match(await shell(run, 'kubelab trace apply -f examples/echo.yaml'), {
+  t.match(await runShell(run, 'kubelab trace apply -f examples/echo.yaml'), {
     code: 0,
     output: /scheduling cycle.*container start/s,
   });
   t.match(await sh('kubelab trace deployment/web'), 'spec.replicas 1 -> 2');
-  t.match(await shell(run, 'kubelab trace record file'), { code: 2, output: 'Rewind' });
+  t.match(await runShell(run, 'kubelab trace record file'), { code: 2, output: 'Rewind' });
 });
 
 t.test('traces are named after their requests, and can be searched', async (t) => {

@@ -1,15 +1,15 @@
 import t from 'tap';
 import { exampleUrls } from '../src/shell/documented-examples.js';
-import { advanceTime, shell, startRun, advanceUntil } from './support.js';
+import { advanceTime, runShell, startRun, advanceUntil } from './support.js';
 
 const run = await startRun();
-let screen = '';
+let terminalOutput = '';
 run.shellListeners.add((event) => {
-  if (event.type === 'output') screen += event.text;
+  if (event.type === 'output') terminalOutput += event.text;
 });
 
 async function sh(line: string): Promise<string> {
-  const { code, output } = await shell(run, line);
+  const { code, output } = await runShell(run, line);
   if (code !== 0) throw new Error(`${line}: ${output}`);
   return output;
 }
@@ -18,23 +18,23 @@ async function sh(line: string): Promise<string> {
  * Opens a shell in a pod, types the lines, and returns the terminal output. A line that starts with `sleep`
  * is followed by Ctrl+C.
  */
-async function runInteractive(line: string, typed: readonly string[]): Promise<string> {
-  const outputStart = screen.length;
+async function runInteractive(line: string, inputLines: readonly string[]): Promise<string> {
+  const outputStart = terminalOutput.length;
   const commandId = await run.apply({ type: 'command', line });
-  for (const text of [...typed.map((entry) => `${entry}\n`), '\x04']) {
-    await advanceUntil(run, () => /[#>] $/.test(screen.slice(outputStart)));
+  for (const text of [...inputLines.map((entry) => `${entry}\n`), '\x04']) {
+    await advanceUntil(run, () => /[#>] $/.test(terminalOutput.slice(outputStart)));
     await run.apply({ type: 'typed', of: commandId, text });
     await advanceTime(run, 50);
     if (text.startsWith('sleep')) await run.apply({ type: 'cancel', of: commandId });
   }
   await advanceUntil(run, () => !run.user.isRunning(commandId));
-  return screen.slice(outputStart);
+  return terminalOutput.slice(outputStart);
 }
 
 t.test('a shell in a pod keeps its state, survives Ctrl+C, and is replayed exactly', async (t) => {
-  const typed = ['cd /tmp', 'for a in 1', 'do jq -n $a+1; done', 'sleep 999', 'echo $? $a'];
+  const inputLines = ['cd /tmp', 'for a in 1', 'do jq -n $a+1; done', 'sleep 999', 'echo $? $a'];
   t.match(
-    await runInteractive('kubectl run box -it --rm --image=busybox --restart=Never -- sh', typed),
+    await runInteractive('kubectl run box -it --rm --image=busybox --restart=Never -- sh', inputLines),
     '> do jq -n $a+1; done\n2\nroot@box:/tmp# sleep 999\n^C\nroot@box:/tmp# echo $? $a\n130 1\nroot@box:/tmp# \npod "box" deleted',
   );
   const replayedRun = await startRun();
@@ -75,7 +75,7 @@ t.test("the steps of Kubernetes' basic tutorial work", async (t) => {
     /ImagePull/,
   );
   t.match(await sh(`kubectl rollout undo ${app} && ${waitForRollout} && ${curlApp}`), /v=2/);
-  t.match(await shell(run, 'kill %1; curl localhost:8001'), { code: 7 });
+  t.match(await runShell(run, 'kill %1; curl localhost:8001'), { code: 7 });
 });
 
 t.test(
@@ -101,10 +101,10 @@ t.test('port-forward is authorized as the user of the kubeconfig context', async
   );
   await sh('k config set-credentials ann --token=$(k create token ann)');
   t.match(await sh('k config set-context ann --user=ann && k config get-contexts'), /ann\s+\*\s+kubelab/);
-  t.match(await shell(run, 'k --context ann port-forward web 80'), { code: 1, output: /pods\/portforward/ });
+  t.match(await runShell(run, 'k --context ann port-forward web 80'), { code: 1, output: /pods\/portforward/ });
 });
 
 t.test('the built-in k8s.io examples are valid, and other URLs fail with a workaround', async (t) => {
   t.notMatch(await sh(`k create --dry-run=server -f ${exampleUrls()}`), /Warning/);
-  t.match(await shell(run, 'k apply -f https://a.example/a.yaml'), { code: 1, output: /edit app.yaml/ });
+  t.match(await runShell(run, 'k apply -f https://a.example/a.yaml'), { code: 1, output: /edit app.yaml/ });
 });

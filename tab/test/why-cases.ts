@@ -10,7 +10,7 @@ interface WhyCase {
   /** The arguments of `kubelab why`. Default: service/web. */
   readonly whyArgs?: string;
   /** The output of `kubelab why` must match this. */
-  readonly shows: RegExp;
+  readonly expectedOutput: RegExp;
   /** The output of `kubelab why` must not match this. */
   readonly forbiddenOutput?: RegExp;
   /** The incident report must match this. */
@@ -83,9 +83,9 @@ const headlessSetUp = [
   applyService('web', { clusterIP: 'None', ports: [] }),
   applyPolicy({ ingress: [{ ports: [{ port: 8_080 }] }] }),
 ];
-const secret = 'K create secret generic db --from-literal=PW=swordfish';
+const createSecret = 'K create secret generic db --from-literal=PW=swordfish';
 const envFrom = [{ secretRef: { name: 'db' } }];
-const twoTiers = [
+const twoTierSetUp = [
   applyDeployment('db'),
   applyService('db'),
   applyDeployment('web', {
@@ -98,7 +98,7 @@ const setExternalName = (externalName: string) =>
   patchCommand('service web', { type: 'ExternalName', externalName, clusterIP: null, clusterIPs: null });
 const setIngressAddress = `K patch ingress web --subresource=status --type=merge -p '{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.1"}]}}}'`;
 const applyQuota = (hard: object) => `${applyCommand('v1', 'ResourceQuota', 'small', { spec: { hard } })} && sleep 1`;
-const workload = (kind: string, spec: object, podSpec: object = {}) =>
+const applyWorkload = (kind: string, spec: object, podSpec: object = {}) =>
   applyCommand(kind === 'Job' ? 'batch/v1' : 'apps/v1', kind, 'web', {
     spec: {
       ...(kind !== 'Job' && { selector: { matchLabels: { app: 'web' } } }),
@@ -127,40 +127,40 @@ export const callChainSetUp = [
   runClient(),
 ];
 
-export const server = [applyDeployment('web'), applyService('web')];
+export const serverSetUp = [applyDeployment('web'), applyService('web')];
 
 export const whyCases: Readonly<Record<string, WhyCase>> = {
   refusing: {
-    setUp: [...server, runClient()],
+    setUp: [...serverSetUp, runClient()],
     change: ['K set env deployment/web PORT=9000'],
-    shows: /refuses connections on port 8080.*changed Deployment.*PORT/s,
+    expectedOutput: /refuses connections on port 8080.*changed Deployment.*PORT/s,
     incident: /refuses connections/,
   },
   'egress-without-dns': {
-    setUp: twoTiers,
+    setUp: twoTierSetUp,
     change: [applyPolicy({ policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
-    shows: /denied DNS queries.*created NetworkPolicy/s,
+    expectedOutput: /denied DNS queries.*created NetworkPolicy/s,
     incident: /denied DNS queries/,
   },
   'client-without-dns': {
-    setUp: [...server, runClient()],
+    setUp: [...serverSetUp, runClient()],
     change: [applyPolicy({ podSelector: {}, policyTypes: ['Egress'], egress: [{ to: [{ podSelector: {} }] }] })],
     whyArgs: 'client --to service/web:80',
-    shows: /cannot connect.*cannot be resolved, because .*denied DNS queries/s,
+    expectedOutput: /cannot connect.*cannot be resolved, because .*denied DNS queries/s,
   },
   'endless-init': {
-    setUp: [...server, runClient()],
+    setUp: [...serverSetUp, runClient()],
     change: [
       patchCommand('deployment web', {
         template: { spec: { initContainers: [{ name: 'wait', ...scriptContainer('sleep 3600') }] } },
       }),
     ],
     whyArgs: 'deployment/web',
-    shows: /was in use, and has no ready pod.*init container wait/s,
+    expectedOutput: /was in use, and has no ready pod.*init container wait/s,
     incident: /init container wait/,
   },
   'slow-rollout': {
-    setUp: [...server, runClient()],
+    setUp: [...serverSetUp, runClient()],
     change: [
       patchCommand('deployment web', {
         strategy: { type: 'RollingUpdate' },
@@ -168,33 +168,33 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       }),
     ],
     whyArgs: 'deployment/web',
-    shows: /Startup probe failed.*No problem found so far/s,
+    expectedOutput: /Startup probe failed.*No problem found so far/s,
     isHealthy: true,
   },
   'scaled-down': {
-    setUp: server,
+    setUp: serverSetUp,
     change: ['K scale deployment web --replicas=0'],
     whyArgs: 'deployment/web',
-    shows: /is scaled to 0.*No problem found.*replicas: 1 -> 0/s,
+    expectedOutput: /is scaled to 0.*No problem found.*replicas: 1 -> 0/s,
     forbiddenOutput: /Cause|To undo/,
     isHealthy: true,
   },
   'retried-job': {
     setUp: [applyJob(2, 'OnFailure')],
     whyArgs: 'job/web',
-    shows: /has completed.*1 restart/s,
+    expectedOutput: /has completed.*1 restart/s,
     isHealthy: true,
   },
   'failed-job': {
     setUp: [applyJob(0, 'Never')],
     whyArgs: 'job/web',
-    shows: /has failed.*exit code 3/s,
+    expectedOutput: /has failed.*exit code 3/s,
     incident: /Job failed-job\/web failed.*exited with code 3/s,
   },
   dependency: {
-    setUp: twoTiers,
+    setUp: twoTierSetUp,
     change: ['K scale deployment db --replicas=0'],
-    shows: /dependency\/db, which has no ready endpoint.*replicas: 1 -> 0/s,
+    expectedOutput: /dependency\/db, which has no ready endpoint.*replicas: 1 -> 0/s,
   },
   hang: {
     setUp: [
@@ -205,35 +205,35 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       applyService('web'),
     ],
     change: ['K exec deployment/web -- touch /tmp/hung'],
-    shows: /Readiness probe failed/,
+    expectedOutput: /Readiness probe failed/,
     incident: /down for up to .*, counted from its last successful readiness probe/,
   },
   'deleted-dependency': {
-    setUp: twoTiers,
+    setUp: twoTierSetUp,
     change: ['K delete service db'],
-    shows: /uses Service deleted-dependency\/db, which was deleted.*deleted Service/s,
+    expectedOutput: /uses Service deleted-dependency\/db, which was deleted.*deleted Service/s,
     incident: /which was deleted/,
   },
   'dangling-alias': {
-    setUp: [...server, runClient()],
+    setUp: [...serverSetUp, runClient()],
     change: [setExternalName('web.gone.svc.cluster.local')],
-    shows: /cannot be resolved.*Service gone\/web does not exist.*"ExternalName"/s,
+    expectedOutput: /cannot be resolved.*Service gone\/web does not exist.*"ExternalName"/s,
     incident: /gone\/web does not exist/,
   },
   alias: {
-    setUp: [...server, applyService('real', { selector: { app: 'web' } }), runClient()],
+    setUp: [...serverSetUp, applyService('real', { selector: { app: 'web' } }), runClient()],
     change: [setExternalName('real.alias.svc.cluster.local')],
-    shows: /is a DNS alias/,
+    expectedOutput: /is a DNS alias/,
     isHealthy: true,
   },
   'slow-start': {
-    setUp: server,
+    setUp: serverSetUp,
     change: [
       applyDeployment('web', {
         startupProbe: failingStartupProbe,
       }),
     ],
-    shows: /Startup probe failed/,
+    expectedOutput: /Startup probe failed/,
     forbiddenOutput: /Likely cause|To undo/,
   },
   'service-link': {
@@ -245,19 +245,19 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       applyService('web'),
     ],
     change: [applyService('app'), 'sleep 1', 'K set env deployment/web LOG_LEVEL=debug'],
-    shows: /variable APP_PORT=tcp.*Last log line: bad address.*enableServiceLinks/s,
+    expectedOutput: /variable APP_PORT=tcp.*Last log line: bad address.*enableServiceLinks/s,
     forbiddenOutput: /LOG_LEVEL|To undo/,
     incident: /exit code 1/,
   },
   'secret-in-log': {
-    setUp: [secret, applyDeployment('web', { envFrom, ...scriptContainer('echo "login with $PW failed"; exit 1') })],
+    setUp: [createSecret, applyDeployment('web', { envFrom, ...scriptContainer('echo "login with $PW failed"; exit 1') })],
     whyArgs: 'deployment/web',
-    shows: /Last log line: login with .* failed/,
+    expectedOutput: /Last log line: login with .* failed/,
     forbiddenOutput: /swordfish/,
   },
   'rotated-password': {
     setUp: [
-      secret,
+      createSecret,
       applyDeployment('web', {
         envFrom,
         ...scriptContainer('sleep 3600'),
@@ -269,26 +269,26 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       `K patch secret db -p '{"stringData":{"PW":"marlin"}}'`,
       'K exec deployment/web -- touch /tmp/rejected',
     ],
-    shows: /started before Secret.*kubectl rollout restart deployment\/web/s,
+    expectedOutput: /started before Secret.*kubectl rollout restart deployment\/web/s,
     forbiddenOutput: /To undo|marlin/,
     incident: /rollout restart/,
   },
   'one-bad-port': {
     setUp: [...badPortSetUp, runClient()],
-    shows: /cannot be reached on port 81\/TCP/,
+    expectedOutput: /cannot be reached on port 81\/TCP/,
     forbiddenOutput: /reached\n|port 80\//,
   },
   'ingress-good-port': {
     setUp: [...badPortSetUp, applyIngress('other'), setIngressAddress],
     whyArgs: 'ingress/web',
-    shows: /can connect/,
+    expectedOutput: /can connect/,
     forbiddenOutput: /problem|81/,
     isHealthy: true,
   },
   'client-good-port': {
     setUp: [...badPortSetUp, runClient()],
     whyArgs: 'pod/client',
-    shows: /is ready/,
+    expectedOutput: /is ready/,
     forbiddenOutput: /port 81/,
     isHealthy: true,
   },
@@ -296,60 +296,60 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     setUp: callChainSetUp,
     change: ['K scale deployment db --replicas=0'],
     whyArgs: 'pod/client',
-    shows: /connects to Service \S+web.*connects to Service \S+db.*has no ready pod.*replicas: 1 -> 0/s,
+    expectedOutput: /connects to Service \S+web.*connects to Service \S+db.*has no ready pod.*replicas: 1 -> 0/s,
   },
   'changed-settings': {
     setUp: callChainSetUp,
     change: [`K patch configmap settings -p '{"data":{"UPSTREAM":"http://bd"}}'`],
     whyArgs: 'deployment/web',
-    shows: /Configuration change.*ConfigMap.*-> "http:..bd".*1 pod started before/s,
+    expectedOutput: /Configuration change.*ConfigMap.*-> "http:..bd".*1 pod started before/s,
     forbiddenOutput: /dependency|To undo/,
     isHealthy: true,
   },
   'job-quota': {
-    setUp: [applyQuota({ pods: '1' }), workload('Job', { parallelism: 2 }, { restartPolicy: 'Never' })],
+    setUp: [applyQuota({ pods: '1' }), applyWorkload('Job', { parallelism: 2 }, { restartPolicy: 'Never' })],
     whyArgs: 'job/web',
-    shows: /fewer pods than its parallelism.*exceeded quota: small/s,
+    expectedOutput: /fewer pods than its parallelism.*exceeded quota: small/s,
   },
   'job-within-quota': {
     setUp: [
       applyQuota({ pods: '1' }),
-      workload('Job', { parallelism: 2, completions: 1 }, { restartPolicy: 'Never' }),
+      applyWorkload('Job', { parallelism: 2, completions: 1 }, { restartPolicy: 'Never' }),
     ],
     whyArgs: 'job/web',
-    shows: /is running\n/,
+    expectedOutput: /is running\n/,
     isHealthy: true,
   },
   'statefulset-quota': {
-    setUp: [applyQuota({ pods: '1' }), workload('StatefulSet', { replicas: 2 })],
+    setUp: [applyQuota({ pods: '1' }), applyWorkload('StatefulSet', { replicas: 2 })],
     whyArgs: 'sts/web',
-    shows: /exceeded quota: small/,
+    expectedOutput: /exceeded quota: small/,
   },
   'replicaset-quota': {
     setUp: [applyQuota({ 'count/replicasets.apps': '0' }), applyDeployment('web')],
     whyArgs: 'deployment/web',
-    shows: /cannot create its ReplicaSet.*exceeded quota: small/,
+    expectedOutput: /cannot create its ReplicaSet.*exceeded quota: small/,
   },
   'volume-quota': {
     setUp: [
       applyQuota({ persistentvolumeclaims: '0' }),
-      workload(
+      applyWorkload(
         'Deployment',
         {},
         { volumes: [{ name: 'data', ephemeral: { volumeClaimTemplate: { spec: claimSpec } } }] },
       ),
     ],
     whyArgs: 'deployment/web',
-    shows: /cannot create its PVC.*exceeded quota: small/,
+    expectedOutput: /cannot create its PVC.*exceeded quota: small/,
   },
   protocol: {
     setUp: [applyDeployment('web'), applyService('web', { ports: [{ ...httpPort, protocol: 'UDP' }] })],
-    shows: /over UDP, but the protocols differ/,
+    expectedOutput: /over UDP, but the protocols differ/,
   },
   'client-cut-off': {
-    setUp: [...server, runClient(), runClient('other')],
+    setUp: [...serverSetUp, runClient(), runClient('other')],
     change: [allowOnlyClient],
-    shows: /fails for some connections.*such as client-cut-off\/other/s,
+    expectedOutput: /fails for some connections.*such as client-cut-off\/other/s,
     forbiddenOutput: /cannot be reached/,
     incident: /NetworkPolicy/,
   },
@@ -361,13 +361,13 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       'K label pods --all role=primary',
     ],
     change: ['K label pods --all role=replica --overwrite'],
-    shows: /was relabeled by kubernetes-admin/,
+    expectedOutput: /was relabeled by kubernetes-admin/,
     forbiddenOutput: /kubectl edit/,
   },
   'failed-pod': {
     setUp: ['K run web --image=nginx --labels=app=web', applyService('web', { ports: [{ port: 80 }] })],
     change: [patchCommand('pod web', { activeDeadlineSeconds: 1 })],
-    shows: /has failed \(DeadlineExceeded\)/,
+    expectedOutput: /has failed \(DeadlineExceeded\)/,
     incident: /DeadlineExceeded/,
   },
   'failing-cronjob': {
@@ -378,32 +378,32 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
     ],
     change: ['K create job second --from=cronjob/report'],
     whyArgs: 'cronjob/report',
-    shows: /first has failed.*exit code 2/s,
+    expectedOutput: /first has failed.*exit code 2/s,
   },
   'ingress-port': {
-    setUp: [...server, applyIngress('other'), setIngressAddress],
+    setUp: [...serverSetUp, applyIngress('other'), setIngressAddress],
     change: [patchCommand('ingress web', { defaultBackend: { service: { port: { number: 81 } } } })],
     whyArgs: 'ingress/web',
-    shows: /has no port 81/,
+    expectedOutput: /has no port 81/,
     incident: /80 -> 81/,
   },
   'other-controller': {
-    setUp: [...server, applyIngress('other'), setIngressAddress],
+    setUp: [...serverSetUp, applyIngress('other'), setIngressAddress],
     whyArgs: 'ingress/web',
-    shows: /can connect/,
+    expectedOutput: /can connect/,
     forbiddenOutput: /no controller/,
     isHealthy: true,
   },
-  headless: { setUp: headlessSetUp, shows: /has 1 ready endpoint/, isHealthy: true },
+  headless: { setUp: headlessSetUp, expectedOutput: /has 1 ready endpoint/, isHealthy: true },
   'headless-client': {
     setUp: [...headlessSetUp, 'K run client --image=busybox -- sleep 3600'],
     whyArgs: 'client --to service/web:8080',
-    shows: /can connect/,
+    expectedOutput: /can connect/,
     isHealthy: true,
   },
   'intended-denials': {
-    setUp: [allowOnlyClient, ...server, runClient(), runClient('other')],
-    shows: /NetworkPolicies denied/,
+    setUp: [allowOnlyClient, ...serverSetUp, runClient(), runClient('other')],
+    expectedOutput: /NetworkPolicies denied/,
     isHealthy: true,
   },
   'undeclared-port': {
@@ -412,7 +412,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       applyService('web', { ports: [{ port: 80, targetPort: 8_080 }] }),
       runClient(),
     ],
-    shows: /has 1 ready endpoint/,
+    expectedOutput: /has 1 ready endpoint/,
     isHealthy: true,
   },
   'unused-claim': {
@@ -430,7 +430,7 @@ export const whyCases: Readonly<Record<string, WhyCase>> = {
       }),
     ],
     whyArgs: 'pvc/data',
-    shows: /WaitForFirstConsumer/,
+    expectedOutput: /WaitForFirstConsumer/,
     isHealthy: true,
   },
 };

@@ -1,13 +1,13 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
 import { applyCommand } from './outage-cases.js';
-import { advanceTime, shell, startRun } from './support.js';
-import { callChainSetUp, server, whyCases } from './why-cases.js';
+import { advanceTime, runShell, startRun } from './support.js';
+import { callChainSetUp, serverSetUp, whyCases } from './why-cases.js';
 
 const run = await startRun();
 /** Runs a command in the simulated cluster's terminal. `K` stands for `kubectl -n NAMESPACE`. */
 const sh = (line: string, namespace = 'default') =>
-  shell(run, line.replaceAll('K ', `kubectl -n ${namespace} `));
+  runShell(run, line.replaceAll('K ', `kubectl -n ${namespace} `));
 
 async function runOrThrow(line: string, namespace?: string): Promise<string> {
   const { code, output } = await sh(line, namespace);
@@ -45,7 +45,7 @@ t.test('`kubelab why` reports a paused or isolated dependency', async (t) => {
 });
 
 /** Runs `why` in the namespace `chain`, and checks its duration in simulated time. */
-async function whyWithinSecond(t: Test, whyArgs: string): Promise<{ code: number; output: string }> {
+async function runWhyWithinSecond(t: Test, whyArgs: string): Promise<{ code: number; output: string }> {
   const startedAtUs = run.nowUs;
   const result = await sh(`kubelab why ${whyArgs} -n chain`);
   t.ok(run.nowUs - startedAtUs < 1e6, `why ${whyArgs} takes ${Math.round((run.nowUs - startedAtUs) / 1e3)} ms`);
@@ -55,12 +55,12 @@ async function whyWithinSecond(t: Test, whyArgs: string): Promise<{ code: number
 t.test('`kubelab why` names a paused component and still finishes within a second', async (t) => {
   for (const name of ['history-0', 'chaos-0', 'kube-proxy']) {
     await runOrThrow(`sleep 2; kubelab pause ${name}`);
-    t.match(await whyWithinSecond(t, 'deployment/db'), { code: 0, output: name });
+    t.match(await runWhyWithinSecond(t, 'deployment/db'), { code: 0, output: name });
     await runOrThrow(`kubelab resume ${name}`);
   }
   for (const name of ['apiserver-0', 'scheduler-0', 'scheduler-1']) {
     await runOrThrow(`kubelab pause ${name}`);
-    t.match(await whyWithinSecond(t, 'client'), { code: 0, output: 'was scheduled' }, name);
+    t.match(await runWhyWithinSecond(t, 'client'), { code: 0, output: 'was scheduled' }, name);
     await runOrThrow(`kubelab resume ${name}`);
   }
 });
@@ -69,7 +69,7 @@ t.test(
   'without the API, every form of `kubelab why` uses the last known objects, and none reports health',
   async (t) => {
     await runOrThrow('K get deployment db -o yaml > db.yaml', 'chain');
-    for (const [action, undo, targets, header] of [
+    for (const [action, undoAction, targets, header] of [
       ['stop', 'start', 'etcd-raft-0 etcd-raft-1', /etcd has no quorum.*from apiserver-\d, as of .* ago/s],
       ['pause', 'resume', 'apiserver', /no apiserver responds.*from history-0, as of .* ago/s],
     ] as const) {
@@ -81,11 +81,11 @@ t.test(
         ['client', 0, /was scheduled to.*unknown state/s],
         ['-f db.yaml', 1, /would be scheduled to \S+ \(last known state/],
       ] as const) {
-        const result = await whyWithinSecond(t, whyArgs);
+        const result = await runWhyWithinSecond(t, whyArgs);
         t.match(result, { code, output }, `${action} ${targets}: ${whyArgs}`);
         t.match(result.output, header);
       }
-      await runOrThrow(`kubelab ${undo} ${targets}; sleep 20`);
+      await runOrThrow(`kubelab ${undoAction} ${targets}; sleep 20`);
     }
     t.match(await sh('kubelab why deployment/db -n chain'), { code: 0 }, 'after the outage');
     await runOrThrow('kubectl delete namespace chain --wait=false');
@@ -99,9 +99,9 @@ t.test('`kubelab why` names the cause, and healthy setups raise no alarm', async
   await advanceTime(run, 13_000);
   for (const [name, { change = ['true'] }] of cases) await runOrThrow(change.join(' && '), name);
   await advanceTime(run, 20_000);
-  for (const [name, { whyArgs = 'service/web', shows, forbiddenOutput, incident, isHealthy }] of cases) {
+  for (const [name, { whyArgs = 'service/web', expectedOutput, forbiddenOutput, incident, isHealthy }] of cases) {
     const { code, output } = await sh(`kubelab why ${whyArgs} -n ${name}`);
-    t.match(output, shows, name);
+    t.match(output, expectedOutput, name);
     t.equal(code, isHealthy ? 0 : 1, `${name}: exit code`);
     if (forbiddenOutput) t.notMatch(output, forbiddenOutput, `${name}: no misleading diagnosis`);
     if (incident) t.match(await readReports(name), incident, `${name}: incident`);
@@ -133,7 +133,7 @@ async function testRecoveryNeedsTraffic(t: Test): Promise<void> {
 if (process.env.KUBELAB_BRIEF !== '1') t.test('a lack of traffic does not count as recovery', testRecoveryNeedsTraffic);
 
 t.test('`kubelab why` reports faults and failed components', async (t) => {
-  await runOrThrow(`${server.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);
+  await runOrThrow(`${serverSetUp.join(' && ')} && K run client --image=busybox -- sleep 3600 && sleep 3`);
   for (const [fault, whyArgs, expected] of [
     ["pod-partition app=web '*'", 'client --to service/web:80', /cannot connect.*blocked by fault f\d/s],
     ["pod-partition app=web '*'", 'deployment/web', /because Fault f\d is active: partition/],

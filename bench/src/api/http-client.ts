@@ -107,7 +107,7 @@ class Connection {
   readonly #socket: TLSSocket;
   #handler: ResponseHandler | undefined;
   /** Bytes that arrived and are not read yet. */
-  #unread: Buffer[] = [];
+  #unreadChunks: Buffer[] = [];
   #unreadBytes = 0;
   /** How many bytes must be buffered before parsing can continue. */
   #neededBytes = 0;
@@ -135,17 +135,17 @@ class Connection {
   }
 
   #receive(data: Buffer): void {
-    this.#unread.push(data);
+    this.#unreadChunks.push(data);
     this.#unreadBytes += data.byteLength;
     if (this.#unreadBytes < this.#neededBytes) return;
-    let bytes = this.#unread.length === 1 ? data : Buffer.concat(this.#unread);
+    let bytes = this.#unreadChunks.length === 1 ? data : Buffer.concat(this.#unreadChunks);
     for (;;) {
       this.#neededBytes = 0;
-      const used = this.#inBody ? this.#readBody(bytes) : this.#readHead(bytes);
-      if (used === 0) break;
-      bytes = bytes.subarray(used);
+      const consumedBytes = this.#inBody ? this.#readBody(bytes) : this.#readHead(bytes);
+      if (consumedBytes === 0) break;
+      bytes = bytes.subarray(consumedBytes);
     }
-    this.#unread = bytes.byteLength === 0 ? [] : [bytes];
+    this.#unreadChunks = bytes.byteLength === 0 ? [] : [bytes];
     this.#unreadBytes = bytes.byteLength;
   }
 
@@ -174,13 +174,13 @@ class Connection {
     }
     const sizeLineEnd = bytes.indexOf(lineEnd);
     if (sizeLineEnd < 0) return 0;
-    const size = Number.parseInt(bytes.toString('latin1', 0, sizeLineEnd), 16);
+    const chunkSize = Number.parseInt(bytes.toString('latin1', 0, sizeLineEnd), 16);
     const start = sizeLineEnd + lineEnd.byteLength;
-    const end = start + size + lineEnd.byteLength;
+    const end = start + chunkSize + lineEnd.byteLength;
     this.#neededBytes = end;
     if (bytes.byteLength < end) return 0;
-    if (size === 0) this.#finishResponse();
-    else this.#addBodyChunk(bytes.subarray(start, start + size));
+    if (chunkSize === 0) this.#finishResponse();
+    else this.#addBodyChunk(bytes.subarray(start, start + chunkSize));
     return end;
   }
 

@@ -53,8 +53,8 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
   const cluster = await ApiCluster.create({ root, directory, main, kubeApiserver });
   process.once('SIGINT', () => void cluster.stop().finally(() => process.exit(130)));
   try {
-    const started = await cluster.start();
-    process.stderr.write(`${formatStartupTimes(started)}\n`);
+    const startupTimes = await cluster.start();
+    process.stderr.write(`${formatStartupTimes(startupTimes)}\n`);
     const results: RowResult[] = [];
     const matchesFilter = ({ name }: ApiRow) => options.only === undefined || name.includes(options.only);
     // The first two rows create namespaces and pods, which the other rows read.
@@ -67,7 +67,7 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
       if (isSelected) results.push(result);
       process.stderr.write(`${formatResult(result)}\n`);
     }
-    printReport(options, started, results);
+    printReport(options, startupTimes, results);
   } finally {
     await cluster.stop();
     rmSync(directory, { recursive: true, force: true });
@@ -76,14 +76,14 @@ export async function benchApi(options: ApiBenchOptions): Promise<void> {
 
 async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Promise<RowResult> {
   // Resets the apiserver's maximum event loop delay.
-  await cluster.vitals();
+  await cluster.readLagAndMemory();
   let isFinished = false;
   let othersWaitedMs = 0;
   const pingLoop = (async () => {
     while (!isFinished) {
-      const startedMs = performance.now();
+      const startedAtMs = performance.now();
       await cluster.call('GET', '/livez');
-      othersWaitedMs = Math.max(othersWaitedMs, performance.now() - startedMs);
+      othersWaitedMs = Math.max(othersWaitedMs, performance.now() - startedAtMs);
       await sleep(pingEveryMs);
     }
   })();
@@ -92,7 +92,7 @@ async function measureRow(row: ApiRow, cluster: ApiCluster, seconds: number): Pr
   const cpuAfter = readCpuTimes(cluster);
   isFinished = true;
   await pingLoop;
-  const { lagMs, residentMiB } = await cluster.vitals();
+  const { lagMs, residentMiB } = await cluster.readLagAndMemory();
   const usPerOperation = (process: keyof CpuMetrics) =>
     ((cpuAfter[process] - cpuBefore[process]) * 1_000) / measurement.count;
   const cpuUs = {
@@ -134,20 +134,20 @@ function formatStartupTimes({ readyMs, cpuMs }: StartupTimes): string {
 
 export function describeServers({ kubeApiserver }: Pick<ApiBenchOptions, 'kubeApiserver'>): string {
   if (kubeApiserver === undefined) return 'one apiserver, one member of the store';
-  const version = (program: string) =>
+  const readVersion = (program: string) =>
     /\d+\.\d+\.\d+/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))?.[0] ?? '?';
-  return `kube-apiserver ${version(kubeApiserver)}, one member of etcd ${version('etcd')}`;
+  return `kube-apiserver ${readVersion(kubeApiserver)}, one member of etcd ${readVersion('etcd')}`;
 }
 
-function printReport(options: ApiBenchOptions, started: StartupTimes, results: readonly RowResult[]): void {
+function printReport(options: ApiBenchOptions, startupTimes: StartupTimes, results: readonly RowResult[]): void {
   const runInfo = { ...describeMachine(options.root), servers: describeServers(options), seconds: options.seconds };
   if (options.json) {
-    process.stdout.write(`${JSON.stringify({ name: 'api', ...runInfo, ...started, results }, undefined, 2)}\n`);
+    process.stdout.write(`${JSON.stringify({ name: 'api', ...runInfo, ...startupTimes, results }, undefined, 2)}\n`);
     return;
   }
   const table = [
     `${runInfo.servers}; HTTPS, one client process`,
-    `${runInfo.machine}, commit ${runInfo.commit}, ${options.seconds} s a rate; ${formatStartupTimes(started)}`,
+    `${runInfo.machine}, commit ${runInfo.commit}, ${options.seconds} s a rate; ${formatStartupTimes(startupTimes)}`,
     '  a + b + c: CPU time of apiserver, store and client for each request or event, in microseconds',
     '  loop: longest delay of the event loop; others: slowest response to /livez meanwhile, the client’s own delay included',
     ...results.map(formatResult),

@@ -4,7 +4,7 @@ import { flagArgs } from '../flags.js';
 
 export const storePort = 19_510;
 /** With kubelab, the port of the apiserver's internal wire protocol. With Kubernetes, etcd's peer port. */
-const sparePort = 19_511;
+const internalPort = 19_511;
 export const httpsPort = 19_512;
 const controllerPorts = { 'controller-manager': 19_513, scheduler: 19_514 };
 export const webhookPort = 19_515;
@@ -61,7 +61,7 @@ export function kubelabPrograms(options: {
     env: { ...allocatorSettings, ...allocatorOverrides(kind), ...process.env },
   });
   const buildController = (kind: ControllerKind, extraFlags: Record<string, string> = {}) => {
-    const flags = { '--listen': loopbackAddress(controllerPorts[kind]), '--apiserver': loopbackAddress(sparePort), ...extraFlags };
+    const flags = { '--listen': loopbackAddress(controllerPorts[kind]), '--apiserver': loopbackAddress(internalPort), ...extraFlags };
     return buildComponent(kind, join(root, `dist/${kind}.mjs`), flagArgs(flags));
   };
   return {
@@ -80,7 +80,7 @@ export function kubelabPrograms(options: {
     ),
     apiserver: buildComponent('apiserver', main, [
       ...flagArgs({
-        '--listen': loopbackAddress(sparePort),
+        '--listen': loopbackAddress(internalPort),
         '--secure-listen': loopbackAddress(httpsPort),
         '--etcd-servers': loopbackAddress(storePort),
         '--advertise-address': loopbackAddress(httpsPort),
@@ -101,7 +101,7 @@ export function kubernetesPrograms(options: {
 }): Programs {
   const pkiPath = (file: string) => join(options.directory, 'pki', file);
   const clientUrl = `https://${loopbackAddress(storePort)}`;
-  const peerUrl = `http://${loopbackAddress(sparePort)}`;
+  const peerUrl = `http://${loopbackAddress(internalPort)}`;
   const storeArgs = [
     ...flagArgs({
       '--data-dir': join(options.directory, 'store'),

@@ -24,7 +24,7 @@ export interface ApiRow {
 const namespacePath = '/api/v1/namespaces/bench';
 const podsPath = `${namespacePath}/pods`;
 const fewPodsPath = '/api/v1/namespaces/few/pods';
-const warmPods = '/api/v1/namespaces/warm/pods';
+const warmPodsPath = '/api/v1/namespaces/warm/pods';
 const configMapsPath = `${namespacePath}/configmaps`;
 const podsMax = 10_000;
 const watchersMax = 1_000;
@@ -49,18 +49,18 @@ function buildPod(name: string): object {
   };
 }
 
-async function timed(work: Promise<HttpResult>, latencies: number[], expectedCode = 200): Promise<HttpResult> {
-  const startedMs = performance.now();
-  const response = await work;
-  latencies.push(performance.now() - startedMs);
+async function timeRequest(request: Promise<HttpResult>, latencies: number[], expectedCode = 200): Promise<HttpResult> {
+  const startedAtMs = performance.now();
+  const response = await request;
+  latencies.push(performance.now() - startedAtMs);
   if (response.code !== expectedCode)
     throw new Error(`${response.code}: ${response.body.toString().slice(0, 300)}`);
   return response;
 }
 
 function summarizeLatencies(latencies: readonly number[], elapsedMs: number, note?: string): ApiMeasurement {
-  const sorted = [...latencies].sort((a, b) => a - b);
-  const quantile = (share: number) => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
+  const sortedLatencies = [...latencies].sort((a, b) => a - b);
+  const quantile = (fraction: number) => sortedLatencies[Math.min(sortedLatencies.length - 1, Math.floor(sortedLatencies.length * fraction))] ?? 0;
   const perSecond = (latencies.length * 1000) / elapsedMs;
   return {
     count: latencies.length,
@@ -78,8 +78,8 @@ export async function runLoad(
   sendRequest: (n: number, latencies: number[]) => Promise<unknown>,
 ): Promise<ApiMeasurement> {
   const latencies: number[] = [];
-  const startedMs = performance.now();
-  const endAtMs = startedMs + (limit.seconds ?? 3_600) * 1000;
+  const startedAtMs = performance.now();
+  const endAtMs = startedAtMs + (limit.seconds ?? 3_600) * 1000;
   let nextIndex = 0;
   const runClient = async () => {
     while (performance.now() < endAtMs && nextIndex < (limit.count ?? Number.POSITIVE_INFINITY)) {
@@ -89,7 +89,7 @@ export async function runLoad(
     }
   };
   await Promise.all(Array.from({ length: clientCount }, runClient));
-  return summarizeLatencies(latencies, performance.now() - startedMs);
+  return summarizeLatencies(latencies, performance.now() - startedAtMs);
 }
 
 /** Multiplies by a prime, so that consecutive calls are spread over all pods. */
@@ -107,7 +107,7 @@ export const apiRows: readonly ApiRow[] = [
         await cluster.call('POST', `/api/v1/namespaces/${name}/serviceaccounts`, account);
       }
       return runLoad(1, { count: 100 }, (n, latencies) =>
-        timed(cluster.call('POST', fewPodsPath, buildPod(`p-${n}`)), latencies, 201),
+        timeRequest(cluster.call('POST', fewPodsPath, buildPod(`p-${n}`)), latencies, 201),
       );
     },
   },
@@ -115,14 +115,14 @@ export const apiRows: readonly ApiRow[] = [
     name: `create ${podsMax.toLocaleString('en-US')} pods, 32 clients`,
     measure: (cluster) =>
       runLoad(32, { count: podsMax }, (n, latencies) =>
-        timed(cluster.call('POST', podsPath, buildPod(`p-${n}`)), latencies, 201),
+        timeRequest(cluster.call('POST', podsPath, buildPod(`p-${n}`)), latencies, 201),
       ),
   },
   {
     name: 'create pod after warm-up, 1 client',
     measure: (cluster) =>
       runLoad(1, { count: 1_000 }, (n, latencies) =>
-        timed(cluster.call('POST', warmPods, buildPod(`p-${n}`)), latencies, 201),
+        timeRequest(cluster.call('POST', warmPodsPath, buildPod(`p-${n}`)), latencies, 201),
       ),
   },
   ...[1, 32].map(
@@ -130,7 +130,7 @@ export const apiRows: readonly ApiRow[] = [
       name: `get pod, ${clientCount} client${clientCount === 1 ? '' : 's'}`,
       measure: (cluster, seconds) =>
         runLoad(clientCount, { seconds }, (n, latencies) =>
-          timed(cluster.call('GET', `${podsPath}/${existingPodName(n)}`), latencies),
+          timeRequest(cluster.call('GET', `${podsPath}/${existingPodName(n)}`), latencies),
         ),
     }),
   ),
@@ -138,20 +138,20 @@ export const apiRows: readonly ApiRow[] = [
     name: 'get pod from the cache (resourceVersion=0), 32 clients',
     measure: (cluster, seconds) =>
       runLoad(32, { seconds }, (n, latencies) =>
-        timed(cluster.call('GET', `${podsPath}/${existingPodName(n)}?resourceVersion=0`), latencies),
+        timeRequest(cluster.call('GET', `${podsPath}/${existingPodName(n)}?resourceVersion=0`), latencies),
       ),
   },
   {
     name: 'list 100 pods, 8 clients',
     measure: (cluster, seconds) =>
-      runLoad(8, { seconds }, (_n, latencies) => timed(cluster.call('GET', fewPodsPath), latencies)),
+      runLoad(8, { seconds }, (_n, latencies) => timeRequest(cluster.call('GET', fewPodsPath), latencies)),
   },
   {
     name: 'list 10,000 pods, 1 client',
     measure: async (cluster, seconds) => {
       let bytes = 0;
       const measurement = await runLoad(1, { seconds: Math.max(3, seconds) }, async (_n, latencies) => {
-        bytes = (await timed(cluster.call('GET', podsPath), latencies)).bytes;
+        bytes = (await timeRequest(cluster.call('GET', podsPath), latencies)).bytes;
       });
       return { ...measurement, note: `${(bytes / 2 ** 20).toFixed(1)} MiB each` };
     },
@@ -161,7 +161,7 @@ export const apiRows: readonly ApiRow[] = [
       name: `list 10,000 pods as ${format}, 1 client`,
       measure: (cluster, seconds) =>
         runLoad(1, { seconds }, (_n, latencies) =>
-          timed(cluster.call('GET', podsPath, undefined, { accept: `application/${format}` }), latencies),
+          timeRequest(cluster.call('GET', podsPath, undefined, { accept: `application/${format}` }), latencies),
         ),
     }),
   ),
@@ -171,7 +171,7 @@ export const apiRows: readonly ApiRow[] = [
       const { body } = await cluster.call('GET', `${podsPath}?limit=1`);
       const revision = /"resourceVersion":"(\d+)"/.exec(body.toString())?.[1] ?? '';
       return runLoad(1, { seconds }, (_n, latencies) =>
-        timed(
+        timeRequest(
           cluster.call('GET', `${podsPath}?resourceVersion=${revision}&resourceVersionMatch=Exact`),
           latencies,
         ),
@@ -182,22 +182,22 @@ export const apiRows: readonly ApiRow[] = [
     name: 'list 10,000 pods in pages of 500, 1 client',
     measure: async (cluster) => {
       const latencies: number[] = [];
-      const startedMs = performance.now();
+      const startedAtMs = performance.now();
       for (let token = ''; ; ) {
         const path = `${podsPath}?limit=500${token === '' ? '' : `&continue=${token}`}`;
-        const { body } = await timed(cluster.call('GET', path), latencies);
+        const { body } = await timeRequest(cluster.call('GET', path), latencies);
         const nextToken = /"continue":"([^"]+)"/.exec(body.subarray(0, 1_000).toString())?.[1];
         if (nextToken === undefined) break;
         token = nextToken;
       }
-      return summarizeLatencies(latencies, performance.now() - startedMs, 'a page each');
+      return summarizeLatencies(latencies, performance.now() - startedAtMs, 'a page each');
     },
   },
   {
     name: 'patch pod (merge), 16 clients',
     measure: (cluster, seconds) =>
       runLoad(16, { seconds }, (n, latencies) =>
-        timed(
+        timeRequest(
           cluster.call(
             'PATCH',
             `${podsPath}/${existingPodName(n)}`,
@@ -234,11 +234,11 @@ async function createLabelledPods(cluster: ApiCluster): Promise<ApiMeasurement> 
   await until(
     'the webhook is called',
     async () =>
-      (await cluster.call('POST', `${warmPods}?dryRun=All`, buildPod('trial'))).body.includes(webhookLabel),
+      (await cluster.call('POST', `${warmPodsPath}?dryRun=All`, buildPod('trial'))).body.includes(webhookLabel),
     { timeoutMs: 10_000, everyMs: 20 },
   );
   return runLoad(16, { count: 1_000 }, async (n, latencies) => {
-    const { body } = await timed(cluster.call('POST', warmPods, buildPod(`labelled-${n}`)), latencies, 201);
+    const { body } = await timeRequest(cluster.call('POST', warmPodsPath, buildPod(`labelled-${n}`)), latencies, 201);
     if (!body.includes(webhookLabel)) throw new Error('a pod was created without the webhook');
   });
 }
@@ -251,13 +251,13 @@ function bundleInstallRow(bundle: Bundle, id: string, command: readonly string[]
       const group = `${id}.${bundle.name.toLowerCase().replaceAll(' ', '-')}.bench.kubelab.dev`;
       const objects = generateBundleObjects(bundle, group);
       const file = cluster.writeManifest(`${group}.yaml`, objects);
-      const startedMs = performance.now();
+      const startedAtMs = performance.now();
       await cluster.kubectl(...command, '-f', file);
-      const elapsedMs = performance.now() - startedMs;
+      const elapsedMs = performance.now() - startedAtMs;
       // The apiserver loads the CRDs' caches after kubectl exits. Waits, to count that CPU time.
       await sleep(1_000);
-      const size = (JSON.stringify(objects).length / 2 ** 20).toFixed(1);
-      return summarizeLatencies([elapsedMs], elapsedMs, `${objects.length} objects, ${size} MiB`);
+      const sizeMiB = (JSON.stringify(objects).length / 2 ** 20).toFixed(1);
+      return summarizeLatencies([elapsedMs], elapsedMs, `${objects.length} objects, ${sizeMiB} MiB`);
     },
   };
 }
@@ -266,26 +266,26 @@ function bundleInstallRow(bundle: Bundle, id: string, command: readonly string[]
 async function measureWatchFanOut(
   cluster: ApiCluster,
   name: string,
-  watchers: number,
+  watcherCount: number,
   writeCount: number,
 ): Promise<ApiMeasurement> {
   const latencies: number[] = [];
-  let sentMs = 0;
+  let sentAtMs = 0;
   let resolveAllArrived = () => {};
   const path = `${configMapsPath}?watch=1&resourceVersion=0&labelSelector=fan=${name}`;
-  const stops: (() => void)[] = [];
-  for (let openedCount = 0; openedCount < watchers; openedCount += 50) {
-    const batch = Array.from({ length: Math.min(50, watchers - openedCount) }, () =>
+  const watchClosers: (() => void)[] = [];
+  for (let openedCount = 0; openedCount < watcherCount; openedCount += 50) {
+    const batch = Array.from({ length: Math.min(50, watcherCount - openedCount) }, () =>
       cluster.watch(path, () => {
-        if (latencies.push(performance.now() - sentMs) % watchers === 0) resolveAllArrived();
+        if (latencies.push(performance.now() - sentAtMs) % watcherCount === 0) resolveAllArrived();
       }),
     );
-    stops.push(...(await Promise.all(batch)));
+    watchClosers.push(...(await Promise.all(batch)));
   }
   await sleep(500);
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   for (let n = 0; n < writeCount; n += 1) {
-    sentMs = performance.now();
+    sentAtMs = performance.now();
     const labels = { fan: name };
     // Waits without polling, which would take a CPU away from the servers.
     const allArrived = new Promise<void>((resolve, reject) => {
@@ -298,8 +298,8 @@ async function measureWatchFanOut(
     });
     await allArrived;
   }
-  const elapsedMs = performance.now() - startedMs;
-  for (const stop of stops) stop();
+  const elapsedMs = performance.now() - startedAtMs;
+  for (const closeWatch of watchClosers) closeWatch();
   await sleep(200);
   return summarizeLatencies(latencies, elapsedMs, 'events');
 }

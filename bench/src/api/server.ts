@@ -79,9 +79,9 @@ export class ApiCluster {
   async start(): Promise<{ readonly readyMs: number; readonly cpuMs: number }> {
     await this.#spawn('etcd-raft', this.#programs.store);
     await sleep(1_500);
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     await this.#startApiserver();
-    return { readyMs: performance.now() - startedMs, cpuMs: this.cpuMs() };
+    return { readyMs: performance.now() - startedAtMs, cpuMs: this.cpuMs() };
   }
 
   /**
@@ -90,7 +90,7 @@ export class ApiCluster {
    */
   async startControlPlane(): Promise<void> {
     await this.#spawn('etcd-raft', this.#programs.store);
-    await this.#untilUp(async () => {
+    await this.#waitUntilReady(async () => {
       const socket = connect(storePort, '127.0.0.1');
       await once(socket, 'connect');
       socket.destroy();
@@ -109,14 +109,14 @@ export class ApiCluster {
 
   async #startApiserver(): Promise<void> {
     await this.#spawn('apiserver', this.#programs.apiserver);
-    await this.#untilUp(async () => (await this.call('GET', '/readyz')).code === 200);
+    await this.#waitUntilReady(async () => (await this.call('GET', '/readyz')).code === 200);
   }
 
-  async #untilUp(probe: () => Promise<boolean>): Promise<void> {
-    const startedMs = performance.now();
+  async #waitUntilReady(probe: () => Promise<boolean>): Promise<void> {
+    const startedAtMs = performance.now();
     while (!(await probe().catch(() => false))) {
       const hasExited = this.#processes.some(({ exitCode }) => exitCode !== null);
-      if (hasExited || performance.now() - startedMs > 60_000) throw new Error(`not ready:\n${this.#readLogTails()}`);
+      if (hasExited || performance.now() - startedAtMs > 60_000) throw new Error(`not ready:\n${this.#readLogTails()}`);
       await sleep(20);
     }
   }
@@ -128,8 +128,8 @@ export class ApiCluster {
     body?: object,
     extraHeaders: Readonly<Record<string, string>> = {},
   ): Promise<HttpResult> {
-    const type = body === undefined ? {} : { 'content-type': 'application/json' };
-    const headers = Object.entries({ accept: 'application/json', ...type, ...extraHeaders });
+    const contentTypeHeader = body === undefined ? {} : { 'content-type': 'application/json' };
+    const headers = Object.entries({ accept: 'application/json', ...contentTypeHeader, ...extraHeaders });
     const headerLines = headers.map(([name, value]) => `${name}: ${value}\r\n`).join('');
     return this.#client.call(method, path, headerLines, body === undefined ? '' : JSON.stringify(body));
   }
@@ -174,7 +174,7 @@ export class ApiCluster {
   /**
    * The apiserver's memory, and the largest delay of its event loop since the last call (if it reports one).
    */
-  async vitals(): Promise<{ readonly lagMs: number | undefined; readonly residentMiB: number }> {
+  async readLagAndMemory(): Promise<{ readonly lagMs: number | undefined; readonly residentMiB: number }> {
     const { body } = await this.call('GET', '/metrics');
     const lagSeconds = /nodejs_eventloop_lag_seconds\{quantile="1"\} (\S+)/.exec(body.toString())?.[1];
     const apiserver = this.#processes[1];
@@ -228,8 +228,8 @@ export class ApiCluster {
 /** Returns a process's CPU time. Each thread's schedstat begins with its time in nanoseconds. */
 export function cpuMsOf(pid: number): number {
   let nanoseconds = 0;
-  const tasks = `/proc/${pid}/task`;
-  for (const thread of readdirSync(tasks))
-    nanoseconds += Number(readFileSync(`${tasks}/${thread}/schedstat`, 'utf8').split(' ', 1)[0]);
+  const taskDirectory = `/proc/${pid}/task`;
+  for (const thread of readdirSync(taskDirectory))
+    nanoseconds += Number(readFileSync(`${taskDirectory}/${thread}/schedstat`, 'utf8').split(' ', 1)[0]);
   return nanoseconds / 1e6;
 }

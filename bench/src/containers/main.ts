@@ -50,10 +50,10 @@ async function measureIdleCpu(project: BenchProject): Promise<{
   const filter = `label=com.docker.compose.project=${project.name}`;
   const containerIds = project.run('docker', 'ps', '--quiet', '--no-trunc', '--filter', filter).split('\n');
   const cpuBefore = readDockerCpuSeconds(containerIds);
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   await sleep(idleMs);
   const cpuAfter = readDockerCpuSeconds(containerIds);
-  const toCpuPercent = (seconds: number) => (100_000 * seconds) / (performance.now() - startedMs);
+  const toCpuPercent = (seconds: number) => (100_000 * seconds) / (performance.now() - startedAtMs);
   return {
     containersPercent: toCpuPercent(cpuAfter.containers - cpuBefore.containers),
     enginePercent: toCpuPercent(cpuAfter.engine - cpuBefore.engine),

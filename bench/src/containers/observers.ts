@@ -56,18 +56,18 @@ export async function benchObservers({
     project.down();
     if (image === undefined) project.build();
     project.compose('up', '--detach');
-    await untilReady(project);
+    await waitUntilReady(project);
     project.run('./kubelab', 'kubectl', 'apply', '-f', 'examples/echo.yaml');
     // Injects a fault and heals it immediately, so that `incidents last` has something to print in the
     // healthy baseline.
     injectFault(project, 'kill leader')();
-    await untilReady(project);
+    await waitUntilReady(project);
     rows.healthy = timeCommands(project, rounds);
     for (const fault of faults.filter((name) => name.includes(only))) {
       const heal = injectFault(project, fault);
       rows[fault] = timeCommands(project, rounds);
       heal();
-      await untilReady(project);
+      await waitUntilReady(project);
     }
   } finally {
     project.down();
@@ -109,7 +109,7 @@ function injectFault(project: BenchProject, fault: string): () => unknown {
   return () => project.run('docker', 'network', 'connect', '--ip', address, network, container);
 }
 
-async function untilReady(project: BenchProject): Promise<void> {
+async function waitUntilReady(project: BenchProject): Promise<void> {
   for (let check = 0; check < readyChecksMax; check += 1) {
     if (project.tryRun('./kubelab', 'status').status === 0) return sleep(settleMs);
     await sleep(1_000);

@@ -48,17 +48,17 @@ export interface DockerCpuSeconds {
 /** CPU seconds that these containers have used so far, and those of the Docker engine that runs them. */
 export function readDockerCpuSeconds(containerIds: readonly string[]): DockerCpuSeconds {
   const processesByPid = listProcesses();
-  const shims = new Set<number>();
+  const shimPids = new Set<number>();
   let engine = 0;
   for (const { pid, command, cpuSeconds } of processesByPid.values()) {
     const isShim = command.includes('containerd-shim') && containerIds.some((id) => command.includes(id));
-    if (isShim) shims.add(pid);
+    if (isShim) shimPids.add(pid);
     if (isShim || /^\S*(dockerd|containerd|docker-proxy)( |$)/.test(command)) engine += cpuSeconds;
   }
   const descendsFromShim = (entry: ProcessEntry | undefined): boolean =>
-    entry !== undefined && (shims.has(entry.parentPid) || descendsFromShim(processesByPid.get(entry.parentPid)));
+    entry !== undefined && (shimPids.has(entry.parentPid) || descendsFromShim(processesByPid.get(entry.parentPid)));
   const containers = [...processesByPid.values()]
-    .filter((entry) => !shims.has(entry.pid) && descendsFromShim(entry))
+    .filter((entry) => !shimPids.has(entry.pid) && descendsFromShim(entry))
     .reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
   return { containers, engine };
 }

@@ -12,8 +12,8 @@ export class BenchProject {
   readonly #image: string;
   readonly #env: NodeJS.ProcessEnv;
 
-  /** `variables` are extra environment variables for Compose, such as BASE_IMAGE. */
-  constructor(checkout: string, image: string, variables: Readonly<Record<string, string>> = {}) {
+  /** `extraEnv` are extra environment variables for Compose, such as BASE_IMAGE. */
+  constructor(checkout: string, image: string, extraEnv: Readonly<Record<string, string>> = {}) {
     this.#checkout = checkout;
     this.#image = image;
     this.#env = {
@@ -23,7 +23,7 @@ export class BenchProject {
       KUBELAB_NET: '172.31.78',
       KUBELAB_PORT_PREFIX: '2',
       KUBELAB_DATA: dataFolder,
-      ...variables,
+      ...extraEnv,
     };
   }
 
@@ -78,7 +78,7 @@ function composeCommand(): [program: string, ...args: string[]] {
 }
 
 export function measureSeconds(work: () => unknown): number {
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   work();
-  return (performance.now() - startedMs) / 1000;
+  return (performance.now() - startedAtMs) / 1000;
 }

@@ -14,14 +14,14 @@ export interface Command {
  * does that when all components are ready. Then the command is killed, which leaves the cluster running.
  */
 export function secondsUntilDashboardLink({ program, args, cwd, env }: Command): Promise<number> {
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   const child = spawn(program, args, { cwd, env, detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
   let output = '';
   let elapsedSeconds: number | undefined;
   const onOutput = (chunk: Buffer) => {
     output += chunk;
     if (elapsedSeconds !== undefined || !output.includes('/login?token=')) return;
-    elapsedSeconds = (performance.now() - startedMs) / 1000;
+    elapsedSeconds = (performance.now() - startedAtMs) / 1000;
     killGroup();
   };
   // Kills the whole process group, because `docker` runs Compose as a child.

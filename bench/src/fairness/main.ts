@@ -111,24 +111,24 @@ async function measureLatency(
   // All clients connect before the measurement.
   while (concurrentLists > 0 && listCount === 0) await getAsQuietUser();
   listCount = 0;
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   const latenciesMs: number[] = [];
-  while (performance.now() - startedMs < seconds * 1_000) {
+  while (performance.now() - startedAtMs < seconds * 1_000) {
     const sentAtMs = performance.now();
     await getAsQuietUser();
     latenciesMs.push(performance.now() - sentAtMs);
   }
-  const tookSeconds = (performance.now() - startedMs) / 1_000;
+  const elapsedSeconds = (performance.now() - startedAtMs) / 1_000;
   isFinished = true;
   await Promise.all(listLoops);
   latenciesMs.sort((a, b) => a - b);
-  const quantile = (share: number) => latenciesMs[Math.floor(latenciesMs.length * share)] ?? 0;
+  const quantile = (fraction: number) => latenciesMs[Math.floor(latenciesMs.length * fraction)] ?? 0;
   return {
     name,
     requests: latenciesMs.length,
     p50Ms: quantile(0.5),
     p99Ms: quantile(0.99),
-    listsPerSecond: listCount / tookSeconds,
+    listsPerSecond: listCount / elapsedSeconds,
   };
 }
 

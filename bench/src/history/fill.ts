@@ -66,12 +66,12 @@ export async function fillLogHistory(
   cluster: BenchCluster,
   { from, to, startMs }: { readonly from: number; readonly to: number; readonly startMs: number },
 ): Promise<void> {
-  const { context, tls } = await cluster.wire('node-1');
+  const { context, tls } = await cluster.loadWireCredentials('node-1');
   let resolveConnection: (stream: WireStream) => void = () => {};
   const connection = new Promise<WireStream>((resolve) => {
     resolveConnection = resolve;
   });
-  const serve = (stream: WireStream) =>
+  const handleStream = (stream: WireStream) =>
     new Promise<void>((resolve) => {
       stream.signal.addEventListener('abort', () => resolve());
       resolveConnection(stream);
@@ -80,13 +80,13 @@ export async function fillLogHistory(
   const server = await serveWire(context, {
     address,
     tls,
-    services: [{ stream: { [containerLogsMethod]: serve } }],
+    services: [{ stream: { [containerLogsMethod]: handleStream } }],
   });
   try {
     const stream = await connection;
     for (let firstLine = from; firstLine < to; firstLine += batchLines) {
       if (!stream.send(buildLogBatch(firstLine, startMs))) throw new Error('history-0 has ended the stream');
-      await stream.writable();
+      await stream.waitUntilWritable();
     }
     const endMessage: KubeletMessage = { type: 'end', id: 'all' };
     stream.send({ head: endMessage, payload: noBytes });

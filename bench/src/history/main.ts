@@ -54,7 +54,7 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
   try {
     await cluster.up(1, 0, ['--runtime', 'process', '--history-mib', String(historyMiB)]);
     if (only !== 'search')
-      flood = await HistoryClient.use(cluster, (history) => measureFlood(cluster, history, seconds));
+      flood = await HistoryClient.withClient(cluster, (history) => measureFlood(cluster, history, seconds));
     await cluster.processes.kubelab('stop', 'node-1');
     const startMs = Math.floor(Date.now() - (sizes.at(-1) ?? 0) * msPerLine);
     for (const [index, lines] of sizes.entries()) {
@@ -63,7 +63,7 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
       await cluster.processes.kubelab('start', 'history-0');
       const { pid } = await cluster.component('history-0');
       const measure = (history: HistoryClient) => measureSearches(history, { pid, rounds, sinceMs: startMs });
-      results.push({ lines, ...(await HistoryClient.use(cluster, measure)) });
+      results.push({ lines, ...(await HistoryClient.withClient(cluster, measure)) });
     }
   } finally {
     await cluster.remove();
@@ -71,7 +71,7 @@ export async function benchHistory(options: HistoryBenchOptions): Promise<void> 
   const machineInfo = describeMachine(root);
   const lines = json
     ? [JSON.stringify({ name: 'history', ...machineInfo, flood, results }, undefined, 2)]
-    : [`${machineInfo.machine}, commit ${machineInfo.commit}`, ...formatFlood(flood), ...results.flatMap(searchReport)];
+    : [`${machineInfo.machine}, commit ${machineInfo.commit}`, ...formatFlood(flood), ...results.flatMap(formatSearches)];
   process.stdout.write(`${lines.join('\n')}\n`);
 }
 
@@ -86,9 +86,9 @@ async function measureSearches(
     const durationsMs: number[] = [];
     const { cpuSeconds } = readProcessMetrics(pid);
     for (let round = 0; round < rounds; round++) {
-      const startedMs = performance.now();
+      const startedAtMs = performance.now();
       await history.queryLogs({ ...filter, ...query });
-      durationsMs.push(performance.now() - startedMs);
+      durationsMs.push(performance.now() - startedAtMs);
     }
     const cpuMs = ((readProcessMetrics(pid).cpuSeconds - cpuSeconds) * 1000) / rounds;
     searchTimings.push({ name, ms: median(durationsMs), cpuMs });
@@ -108,7 +108,7 @@ function formatFlood(flood: FloodMetrics | undefined): string[] {
   ];
 }
 
-function searchReport({ lines, found, searches: searchTimings, peakResidentMiB }: SearchMetrics): string[] {
+function formatSearches({ lines, found, searches: searchTimings, peakResidentMiB }: SearchMetrics): string[] {
   const formatMs = (ms: number) => `${ms.toFixed(0).padStart(6)} ms`;
   return [
     `search in ${lines} lines (${found} found): history-0 had at most ${peakResidentMiB.toFixed(0)} MiB resident`,

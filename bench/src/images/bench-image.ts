@@ -10,8 +10,8 @@ import { MockRegistry } from '@kubelab/registry/mock';
 import { createRealWorld } from '@kubelab/world';
 import { runCommand } from './commands.js';
 
-export const sources = ['archive', 'registry'] as const;
-export type Source = (typeof sources)[number];
+export const imageSources = ['archive', 'registry'] as const;
+export type ImageSource = (typeof imageSources)[number];
 
 /** The size of each generated file, which is about the average file size in Debian's images. */
 const fileBytes = 40_000;
@@ -24,7 +24,7 @@ export interface ImageOptions {
    */
   readonly archive: string | undefined;
   readonly megabytes: number;
-  readonly sources: readonly Source[];
+  readonly sources: readonly ImageSource[];
 }
 
 /**
@@ -35,18 +35,18 @@ export interface BenchImage {
   /** A scratch folder on the disk that temporary clusters use. */
   readonly folder: string;
   readonly archive: string;
-  readonly sources: readonly Source[];
-  readonly references: Readonly<Record<Source, string>>;
+  readonly sources: readonly ImageSource[];
+  readonly references: Readonly<Record<ImageSource, string>>;
 }
 
 export async function withBenchImage<T>(
   options: ImageOptions,
-  use: (image: BenchImage) => Promise<T>,
+  work: (image: BenchImage) => Promise<T>,
 ): Promise<T> {
   const folder = await mkdtemp(join(process.env.TMPDIR || '/var/tmp', 'kubelab-bench-'));
   const registry = await MockRegistry.start();
   try {
-    return await use(await buildAndPublish(folder, registry, options));
+    return await work(await buildAndPublish(folder, registry, options));
   } finally {
     await registry.close();
     await rm(folder, { recursive: true, force: true });
@@ -96,7 +96,7 @@ async function extractLayers(workDirectory: string, path: string): Promise<strin
   const [image] = await loadImages({ world, store, architecture: machineArchitecture, path, name: 'bench' });
   if (image === undefined) throw new Error(`${path} contains no image`);
   const [, ...layers] = await blobsOf(store, image.name, image.manifest);
-  const written = layers.map(async ({ digest }, index) => {
+  const layerWrites = layers.map(async ({ digest }, index) => {
     const name = `${index}.tar`;
     await pipeline(
       createReadStream(store.blobPath(digest)),
@@ -105,7 +105,7 @@ async function extractLayers(workDirectory: string, path: string): Promise<strin
     );
     return name;
   });
-  return Promise.all(written);
+  return Promise.all(layerWrites);
 }
 
 /**

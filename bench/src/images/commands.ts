@@ -26,7 +26,7 @@ export function runKubelab(checkout: string, args: readonly string[], env?: Node
 }
 
 export async function measureSeconds(work: () => Promise<unknown>): Promise<number> {
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   await work();
-  return (performance.now() - startedMs) / 1_000;
+  return (performance.now() - startedAtMs) / 1_000;
 }

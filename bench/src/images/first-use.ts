@@ -13,11 +13,11 @@ import { runKubelab, type Metrics, measureSeconds, runCommand } from './commands
 
 export const lightCluster = { members: 1, apiservers: 1, schedulers: 1, controllerManagers: 1 };
 const pollMs = 50;
-const startMsMax = 600_000;
+const podStartTimeoutMs = 600_000;
 /** Preloaded into `kubelab image load`, so that it prints its peak memory when it exits. */
-const statusAtExit = `import { readFileSync } from 'node:fs';
+const printStatusScript = `import { readFileSync } from 'node:fs';
 process.on('exit', () => console.log(readFileSync('/proc/self/status', 'utf8')));`;
-const printStatusFlag = `--import=data:text/javascript,${encodeURIComponent(statusAtExit)}`;
+const printStatusFlag = `--import=data:text/javascript,${encodeURIComponent(printStatusScript)}`;
 
 const parsePeakMiB = (status: string): number => Number(/^VmHWM:\s*(\d+)/m.exec(status)?.[1]) / 1024;
 
@@ -73,7 +73,7 @@ async function runPod(api: Client, container: Record<'name' | 'image', string>):
   const pods = api.for<Pod>(podKind);
   const metadata = { namespace: 'default', name: container.name };
   let pod = await pods.create({ apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [container] } });
-  const deadlineAtMs = performance.now() + startMsMax;
+  const deadlineAtMs = performance.now() + podStartTimeoutMs;
   while (pod.status?.containerStatuses?.[0]?.state?.running === undefined) {
     const status = JSON.stringify(pod.status);
     if (/Err|BackOff/.test(status) || performance.now() > deadlineAtMs)

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
-import { type BenchImage, type ImageOptions, sources, withBenchImage } from './bench-image.js';
+import { type BenchImage, type ImageOptions, imageSources, withBenchImage } from './bench-image.js';
 import { runKubelab, type Metrics, runCommand } from './commands.js';
 import { measureFirstUse } from './first-use.js';
 import { measureContainerd, measureDocker } from './peers.js';
@@ -38,11 +38,11 @@ interface Row {
  */
 export async function benchImages(options: Options): Promise<void> {
   const filters = options.only?.split(',') ?? [];
-  const validFilters: readonly string[] = [...benchmarks, ...sources];
+  const validFilters: readonly string[] = [...benchmarks, ...imageSources];
   if (!filters.every((name) => validFilters.includes(name))) throw new Error(`--only takes ${validFilters.join(', ')}`);
   const selectByFilter = <T extends string>(choices: readonly T[], defaults = choices): readonly T[] =>
     choices.some((name) => filters.includes(name)) ? choices.filter((name) => filters.includes(name)) : defaults;
-  const rows = await withBenchImage({ ...options, sources: selectByFilter(sources) }, async (image) => {
+  const rows = await withBenchImage({ ...options, sources: selectByFilter(imageSources) }, async (image) => {
     try {
       const candidates: Candidate[] = [];
       for (const benchmark of selectByFilter(benchmarks, ['first-use', 'rerun']))

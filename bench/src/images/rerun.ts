@@ -1,6 +1,6 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { BenchImage, Source } from './bench-image.js';
+import type { BenchImage, ImageSource } from './bench-image.js';
 import { runKubelab, type Metrics } from './commands.js';
 import { lightCluster } from './first-use.js';
 
@@ -15,7 +15,7 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
   const reportDirectory = join(image.folder, 'report');
   for (const source of image.sources) {
     const args = ['test', '--scenario', await writeScenario(image, source), '--report', reportDirectory];
-    const startedMs = Date.now();
+    const startedAtMs = Date.now();
     await runKubelab(checkout, args, cacheEnvironment(image));
     const exitedAtMs = Date.now();
     const {
@@ -23,11 +23,11 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
     }: { cases: [Record<'fromMs' | 'toMs', number>] } = JSON.parse(
       await readFile(join(reportDirectory, 'report.json'), 'utf8'),
     );
-    const setup = (testCase.fromMs - startedMs) / 1_000;
+    const setupSeconds = (testCase.fromMs - startedAtMs) / 1_000;
     const cleanupSeconds = (exitedAtMs - testCase.toMs) / 1_000;
-    metrics.set(`${source}: setup, s`, setup);
+    metrics.set(`${source}: setup, s`, setupSeconds);
     metrics.set(`${source}: cleanup, s`, cleanupSeconds);
-    metrics.set(`${source}: setup and cleanup, s`, setup + cleanupSeconds);
+    metrics.set(`${source}: setup and cleanup, s`, setupSeconds + cleanupSeconds);
   }
   return metrics;
 }
@@ -36,7 +36,7 @@ export async function measureRerun(checkout: string, image: BenchImage): Promise
  * Writes a minimal `kubelab test` scenario and returns its path. The cluster is that of a test with a client,
  * but the client is omitted, because only setup and cleanup are measured.
  */
-async function writeScenario({ folder, archive, references }: BenchImage, source: Source): Promise<string> {
+async function writeScenario({ folder, archive, references }: BenchImage, source: ImageSource): Promise<string> {
   const labels = { app: 'bench' };
   const template = { metadata: { labels }, spec: { containers: [{ name: 'main', image: references[source] }] } };
   const spec = { replicas: 2, selector: { matchLabels: labels }, template };

@@ -16,18 +16,18 @@ const waitOptions = { timeoutMs: 900_000, everyMs: 20 };
  * deletion. The Nodes have no kubelets, so pods are bound but never start.
  */
 export const controlPlaneSuite: Suite = async function* (cluster) {
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   await cluster.startControlPlane();
-  yield elapsedMeasurement(startedMs, 'control plane: start to first response');
+  yield elapsedMeasurement(startedAtMs, 'control plane: start to first response');
   await addNodes(cluster, 0, 1);
   await deploy(cluster, 'first', 1, { containers: [{ name: 'c', image: 'app' }] });
-  yield elapsedMeasurement(startedMs, 'control plane: start to first bound pod');
-  await untilIdle(cluster);
+  yield elapsedMeasurement(startedAtMs, 'control plane: start to first bound pod');
+  await waitUntilIdle(cluster);
   yield measureMemory('control plane: memory when idle', cluster.pids);
 
   await addNodes(cluster, 1, nodeCount);
   const containers = [{ name: 'c', image: 'app', resources: { requests: { cpu: '1', memory: '64Mi' } } }];
-  yield await timed(cluster, '5,000 pods of a Deployment created and bound on 500 nodes', () =>
+  yield await measureDuration(cluster, '5,000 pods of a Deployment created and bound on 500 nodes', () =>
     deploy(cluster, 'low', nodeCount * podsPerNode, { containers, terminationGracePeriodSeconds: 0 }),
   );
   yield measureMemory('control plane: memory with these pods', cluster.pids);
@@ -36,7 +36,7 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
     metadata: { name: 'high' },
     value: 1_000,
   });
-  yield await timed(cluster, '500 pods preempt others and are bound', () =>
+  yield await measureDuration(cluster, '500 pods preempt others and are bound', () =>
     deploy(cluster, 'high', nodeCount, { containers, priorityClassName: 'high' }),
   );
 
@@ -48,7 +48,7 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
       data: { key: 'dmFsdWU=' },
     }),
   );
-  yield await timed(cluster, 'a namespace of 5,000 objects is deleted', async () => {
+  yield await measureDuration(cluster, 'a namespace of 5,000 objects is deleted', async () => {
     await cluster.call('DELETE', namespacePath);
     await until(
       'the namespace is gone',
@@ -58,22 +58,22 @@ export const controlPlaneSuite: Suite = async function* (cluster) {
   });
 };
 
-function elapsedMeasurement(startedMs: number, name: string): Measurement {
-  return { name, value: (performance.now() - startedMs) / 1000, unit: ' s' };
+function elapsedMeasurement(startedAtMs: number, name: string): Measurement {
+  return { name, value: (performance.now() - startedAtMs) / 1000, unit: ' s' };
 }
 
-async function timed(cluster: ApiCluster, name: string, work: () => Promise<void>): Promise<Measurement> {
-  await untilIdle(cluster);
-  const startedMs = performance.now();
+async function measureDuration(cluster: ApiCluster, name: string, work: () => Promise<void>): Promise<Measurement> {
+  await waitUntilIdle(cluster);
+  const startedAtMs = performance.now();
   await work();
-  return elapsedMeasurement(startedMs, name);
+  return elapsedMeasurement(startedAtMs, name);
 }
 
 /**
  * Waits for the Events and status updates left over from one measurement, so that they do not slow down the
  * next.
  */
-async function untilIdle(cluster: ApiCluster): Promise<void> {
+async function waitUntilIdle(cluster: ApiCluster): Promise<void> {
   const isIdle = async () => {
     const cpuBeforeMs = cluster.totalCpuMs();
     await sleep(1_000);

@@ -27,16 +27,16 @@ export async function benchKubernetes(options: Options): Promise<void> {
   if (selectedSuites.length === 0) throw new Error('--only must be apiserver or plane');
   const kubeApiserver = options.kubeApiserver ?? (await findKubernetesBinary('kube-apiserver'));
   const kubelabResults: Measurement[] = [];
-  const theirs: Measurement[] = [];
+  const kubernetesResults: Measurement[] = [];
   for (const [, suite] of selectedSuites)
     for (let round = 0; round < options.rounds; round += 1) {
       kubelabResults.push(...(await runSuite(suite, { ...options, kubeApiserver: undefined })));
-      theirs.push(...(await runSuite(suite, { ...options, kubeApiserver })));
+      kubernetesResults.push(...(await runSuite(suite, { ...options, kubeApiserver })));
     }
   const results = [...new Map(kubelabResults.map(({ name, unit }) => [name, unit]))].map(([name, unit]) => {
     const medianOf = (measurements: Measurement[]) =>
       median(measurements.filter((measurement) => measurement.name === name).map(({ value }) => value));
-    const [kubelab, kubernetes] = [medianOf(kubelabResults), medianOf(theirs)];
+    const [kubelab, kubernetes] = [medianOf(kubelabResults), medianOf(kubernetesResults)];
     return {
       name,
       unit,

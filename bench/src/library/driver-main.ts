@@ -31,10 +31,10 @@ function awaitResponse(cluster: Cluster): Promise<void> {
 }
 
 async function timeToFirstResponse(): Promise<{ readonly cluster: Cluster; readonly ms: number }> {
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   const cluster = await startCluster();
   await awaitResponse(cluster);
-  return { cluster, ms: performance.now() - startedMs };
+  return { cluster, ms: performance.now() - startedAtMs };
 }
 
 async function measureWarmStarts() {
@@ -43,9 +43,9 @@ async function measureWarmStarts() {
   for (let round = 0; round < warmRounds; round += 1) {
     const { cluster, ms } = await timeToFirstResponse();
     warmMs.push(ms);
-    const stoppingMs = performance.now();
+    const stopStartedAtMs = performance.now();
     await cluster.stop();
-    stopMs.push(performance.now() - stoppingMs);
+    stopMs.push(performance.now() - stopStartedAtMs);
   }
   return { warmMs, stopMs };
 }
@@ -62,9 +62,9 @@ function measureRetainedBytes(): number {
 
 async function measureConcurrentStarts() {
   const bytesBefore = measureRetainedBytes();
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   const startedClusters = await Promise.all(Array.from({ length: concurrentClusters }, () => timeToFirstResponse()));
-  const sideBySideMs = performance.now() - startedMs;
+  const sideBySideMs = performance.now() - startedAtMs;
   const memoryBytes = (measureRetainedBytes() - bytesBefore) / concurrentClusters;
   const cpuBefore = process.cpuUsage();
   await new Promise((resolve) => setTimeout(resolve, idleMs));

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Event, Pod, Service } from '@kubelab/api';
 import { describeMachine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
-import { type AdminCredentials, JsonApiClient, isAdminCredentials, visit } from './requests.js';
+import { type AdminCredentials, JsonApiClient, isAdminCredentials, getOnNewConnection } from './requests.js';
 
 const replicas = 6;
 const pauseMs = 100;
@@ -114,15 +114,15 @@ async function measureUnderLoad(credentials: AdminCredentials, options: LoadOpti
     const failures: string[] = [];
     const repeatRequest = async (request: (round: number) => Promise<unknown>) => {
       for (let round = 0; performance.now() < endAtMs; round += 1) {
-        const startedMs = performance.now();
+        const startedAtMs = performance.now();
         await request(round).catch((error: unknown) => failures.push(String(error)));
-        latenciesMs.push(performance.now() - startedMs);
+        latenciesMs.push(performance.now() - startedAtMs);
         await sleep(pauseMs);
       }
     };
     const buildMetadata = (round: number) => ({ name: `load-${round}` });
     await Promise.all([
-      repeatRequest(() => visit(url)),
+      repeatRequest(() => getOnNewConnection(url)),
       repeatRequest(() => api.call('GET', podsPath)),
       repeatRequest((round) => api.call('POST', configMapsPath, { metadata: buildMetadata(round) })),
     ]);
@@ -171,7 +171,7 @@ async function deploy(api: JsonApiClient): Promise<string> {
   }
   const url = `http://${(service as Service).spec?.clusterIP}/`;
   while (
-    !(await visit(url).then(
+    !(await getOnNewConnection(url).then(
       () => true,
       () => false,
     ))

@@ -62,7 +62,7 @@ export class JsonApiClient {
 }
 
 /** Sends a GET request on a new connection, so that a Service can choose another pod each time. */
-export function visit(url: string): Promise<void> {
+export function getOnNewConnection(url: string): Promise<void> {
   return new Promise((resolve, reject) => {
     const options = { agent: new Agent({ keepAlive: false }), timeout: responseTimeoutMs };
     const request = requestPlain(url, options, (response) => {

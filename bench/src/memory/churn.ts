@@ -13,7 +13,7 @@ export const churnTitle = `${definitionCount} CustomResourceDefinitions, ${total
 type Api = Pick<ApiCluster, 'call'>;
 
 /** Creates and deletes large CRDs repeatedly, and calls `measure` after each round. */
-export async function churnCrds(cluster: Api, measure: (when: string) => void): Promise<void> {
+export async function churnCrds(cluster: Api, measure: (label: string) => void): Promise<void> {
   for (let round = 1; round <= rounds; round += 1) {
     await createAndDelete(cluster, generateLargeCrds(definitionCount, totalCrdBytes));
     measure(`round ${round}`);

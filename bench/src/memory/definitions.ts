@@ -16,10 +16,10 @@ export function generateLargeCrds(count: number, totalBytes: number): CustomReso
 
 function generateCrd(index: number, bytes: number): CustomResourceDefinition {
   const names = { kind: `Large${index}`, plural: `large${index}s` };
-  const sectionBytes = JSON.stringify(section(index, 0)).length;
-  const sections = Math.max(1, Math.round(bytes / sectionBytes));
+  const sectionBytes = JSON.stringify(generateSection(index, 0)).length;
+  const sectionCount = Math.max(1, Math.round(bytes / sectionBytes));
   const properties = Object.fromEntries(
-    Array.from({ length: sections }, (_, sectionIndex) => [`section${sectionIndex}`, section(index, sectionIndex)]),
+    Array.from({ length: sectionCount }, (_, sectionIndex) => [`section${sectionIndex}`, generateSection(index, sectionIndex)]),
   );
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -47,7 +47,7 @@ function generateCrd(index: number, bytes: number): CustomResourceDefinition {
   };
 }
 
-function section(definitionIndex: number, sectionIndex: number): Schema {
+function generateSection(definitionIndex: number, sectionIndex: number): Schema {
   const fields = Array.from({ length: fieldsPerSection }, (_, index): [string, Schema] => {
     const name = `field${index}`;
     const baseSchema = { description: `${description} (${definitionIndex}.${sectionIndex}.${index})` };

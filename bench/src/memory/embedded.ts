@@ -53,11 +53,11 @@ export async function benchEmbeddedMemory({ root, json }: { root: string; json: 
   }
   const machineInfo = describeMachine(root);
   process.stdout.write(
-    json ? `${JSON.stringify({ name: 'embedded', ...machineInfo, rows })}\n` : table(rows, machineInfo),
+    json ? `${JSON.stringify({ name: 'embedded', ...machineInfo, rows })}\n` : formatTable(rows, machineInfo),
   );
 }
 
-function table(rows: readonly Row[], machineInfo: { readonly machine: string; readonly commit: string }): string {
+function formatTable(rows: readonly Row[], machineInfo: { readonly machine: string; readonly commit: string }): string {
   const formatMiB = (bytes: number) => (bytes / 2 ** 20).toFixed(0).padStart(10);
   const lines = rows.map(
     ({ when, heldBytes, residentBytes }) => when.padEnd(14) + formatMiB(heldBytes) + formatMiB(residentBytes),

@@ -34,14 +34,14 @@ const pathLengthMax = 3;
 const genericClassPattern = /^(\{|(global|Object|Array|Map|Set|Buffer|Uint8Array)$)/;
 
 export function computeHeapGrowth(before: Census, after: Census): HeapGrowth {
-  const total = (census: Census) => [...census.values()].reduce((sum, bytes) => sum + bytes, 0);
+  const sumBytes = (census: Census) => [...census.values()].reduce((sum, bytes) => sum + bytes, 0);
   const retainers = [...after]
     .map(([name, bytes]) => ({ name, growthBytes: bytes - (before.get(name) ?? 0) }))
     .filter(({ growthBytes }) => growthBytes >= growthBytesMin)
     .sort((a, b) => b.growthBytes - a.growthBytes);
   return {
-    beforeBytes: total(before),
-    afterBytes: total(after),
+    beforeBytes: sumBytes(before),
+    afterBytes: sumBytes(after),
     retainers: retainers.slice(0, retainersMax),
   };
 }

@@ -15,11 +15,11 @@ export class HeapProbe {
   readonly #directory = mkdtempSync(join(tmpdir(), 'kubelab-heap-'));
 
   /** Starts the cluster with the probe in each process. */
-  async up(cluster: TestCluster): Promise<void> {
-    const url = new URL('./heap-probe-main.js', import.meta.url);
-    url.searchParams.set('directory', this.#directory);
+  async startCluster(cluster: TestCluster): Promise<void> {
+    const probeUrl = new URL('./heap-probe-main.js', import.meta.url);
+    probeUrl.searchParams.set('directory', this.#directory);
     const originalFlags = process.env.KUBELAB_BENCH_NODE_FLAGS ?? '';
-    process.env.KUBELAB_BENCH_NODE_FLAGS = `${originalFlags} --import=${url}`;
+    process.env.KUBELAB_BENCH_NODE_FLAGS = `${originalFlags} --import=${probeUrl}`;
     try {
       await cluster.up();
     } finally {
@@ -31,7 +31,7 @@ export class HeapProbe {
    * Returns the process's last reported memory usage, which is up to two seconds old. Waits for the first
    * report of a new process.
    */
-  usage(pid: number): Promise<NodeJS.MemoryUsage> {
+  readUsage(pid: number): Promise<NodeJS.MemoryUsage> {
     const readReport = async () => JSON.parse(readFileSync(`${this.#directory}/${pid}.json`, 'utf8'));
     return until(`process ${pid} has reported its heap`, readReport, { timeoutMs: reportTimeoutMs });
   }

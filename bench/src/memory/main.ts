@@ -65,10 +65,10 @@ export async function benchCrdMemory({ root, json }: { root: string; json: boole
   }
   const machineInfo = describeMachine(root);
   if (json) process.stdout.write(`${JSON.stringify({ name: 'definitions', ...machineInfo, rows })}\n`);
-  else process.stdout.write(table(rows, machineInfo));
+  else process.stdout.write(formatTable(rows, machineInfo));
 }
 
-function table(rows: readonly Row[], machineInfo: { readonly machine: string; readonly commit: string }): string {
+function formatTable(rows: readonly Row[], machineInfo: { readonly machine: string; readonly commit: string }): string {
   const formatRow = (name: string, cells: readonly string[]) =>
     name.padEnd(12) + cells.map((cell) => cell.padStart(15)).join('');
   const lines = rows.map((row) => {

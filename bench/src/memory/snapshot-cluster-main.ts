@@ -19,9 +19,9 @@ const snapshotPath = (component: string, phase: string) => join(directory, `${co
 const warn = (operation: string, error: unknown) =>
   process.stderr.write(`${operation} failed in the cluster for heap snapshots: ${messageOf(error)}\n`);
 
-async function runHalf(work: SteadyWorkload, firstRound: number): Promise<void> {
+async function runHalf(workload: SteadyWorkload, firstRound: number): Promise<void> {
   for (let round = firstRound; round < firstRound + roundsPerHalf; round += 1) {
-    await Promise.all([work.runRound(round).catch((error) => warn(`round ${round}`, error)), sleep(roundMs)]);
+    await Promise.all([workload.runRound(round).catch((error) => warn(`round ${round}`, error)), sleep(roundMs)]);
   }
 }
 
@@ -44,12 +44,12 @@ async function writeSnapshots(phase: string): Promise<ReadonlyMap<string, number
 }
 
 try {
-  await probe.up(cluster.processes);
-  const work = new SteadyWorkload(await cluster.connect(), cluster.processes);
-  await work.deploy();
-  await runHalf(work, 1);
+  await probe.startCluster(cluster.processes);
+  const workload = new SteadyWorkload(await cluster.connect(), cluster.processes);
+  await workload.deploy();
+  await runHalf(workload, 1);
   const midpointPids = await writeSnapshots('middle');
-  await runHalf(work, 1 + roundsPerHalf);
+  await runHalf(workload, 1 + roundsPerHalf);
   const pairs: SnapshotPair[] = [...(await writeSnapshots('end'))]
     .filter(([component]) => midpointPids.has(component))
     .map(([component, pid]) => ({

@@ -24,7 +24,7 @@ export class SteadyReport {
     this.#json = json;
   }
 
-  usage(when: string, usage: Sample, diskBytes: ReadonlyMap<string, number>): void {
+  printUsage(when: string, usage: Sample, diskBytes: ReadonlyMap<string, number>): void {
     const rows = [...usage].map(([name, values]) =>
       formatRow(name, [
         ...memoryColumns.map(([, key]) => formatMiB(values[key])),
@@ -36,37 +36,37 @@ export class SteadyReport {
     this.#print({ when, usage, diskBytes }, [when, headerRow, ...rows, '']);
   }
 
-  summary(phases: SamplesByPhase, machineInfo: { readonly machine: string; readonly commit: string }): void {
+  printSummary(phases: SamplesByPhase, machineInfo: { readonly machine: string; readonly commit: string }): void {
     const { fresh, middle, threeQuarters, end, idle } = phases;
     const formatGrowthTable = (title: string, earlierSample: Sample) => [
       formatRow(title, ['proportional', 'anonymous']),
       ...[...end].map(([name, usage]) => formatRow(name, formatGrowth(earlierSample.get(name), usage))),
       '',
     ];
-    const total = end.get('all');
+    const totalUsage = end.get('all');
     this.#print({ ...machineInfo, ...phases }, [
       ...formatGrowthTable('growth in the second half', middle),
       ...formatGrowthTable('growth in the last quarter', threeQuarters),
-      formatRow('MiB at the end of the work', [formatMiB(total?.proportionalBytes), formatMiB(total?.anonymousBytes)]),
+      formatRow('MiB at the end of the work', [formatMiB(totalUsage?.proportionalBytes), formatMiB(totalUsage?.anonymousBytes)]),
       formatRow('idle, above the new cluster', formatGrowth(fresh.get('all'), idle.get('all'))),
       `${machineInfo.machine}, commit ${machineInfo.commit}`,
     ]);
   }
 
   printHeapGrowth(pair: SnapshotPair, growth: HeapGrowth): void {
-    const sizes = `${formatMiB(growth.beforeBytes)} MiB live in the middle, ${formatMiB(growth.afterBytes)} at the end`;
+    const sizesText = `${formatMiB(growth.beforeBytes)} MiB live in the middle, ${formatMiB(growth.afterBytes)} at the end`;
     const formatKiB = (bytes: number) => `+${Math.round(bytes / 1024)} KiB`.padStart(12);
     this.#print({ ...pair, ...growth }, [
       '',
-      `${pair.component}: ${sizes}${pair.hasRestarted ? ' (restarted in between)' : ''}`,
+      `${pair.component}: ${sizesText}${pair.hasRestarted ? ' (restarted in between)' : ''}`,
       ...growth.retainers.map(({ name, growthBytes }) => `${formatKiB(growthBytes)}  ${name}`),
     ]);
   }
 
   #print(metrics: object, lines: readonly string[]): void {
-    const withMaps = (_: string, value: unknown) =>
+    const mapReplacer = (_: string, value: unknown) =>
       value instanceof Map ? Object.fromEntries(value) : value;
-    const text = this.#json ? JSON.stringify({ name: 'steady', ...metrics }, withMaps) : lines.join('\n');
+    const text = this.#json ? JSON.stringify({ name: 'steady', ...metrics }, mapReplacer) : lines.join('\n');
     process.stdout.write(`${text}\n`);
   }
 }

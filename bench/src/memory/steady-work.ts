@@ -48,7 +48,7 @@ export class SteadyWorkload {
     for (const result of await Promise.allSettled([this.#restartDeployment(), this.#runJob(`round-${roundNumber}`)]))
       if (result.status === 'rejected') throw result.reason;
     if (roundNumber % roundsPerKill !== 0) return;
-    const { pid } = await this.#cluster.withRole('etcd-raft', 'leader');
+    const { pid } = await this.#cluster.waitForRole('etcd-raft', 'leader');
     if (pid === null) throw new Error('the leader has no process');
     process.kill(pid, 'SIGKILL');
   }

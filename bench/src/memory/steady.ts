@@ -9,7 +9,7 @@ import { HeapProbe } from './heap-probe.js';
 import { runSnapshotCluster } from './snapshot-cluster.js';
 import { SteadyReport } from './steady-report.js';
 import { roundMs, SteadyWorkload } from './steady-work.js';
-import { measureDiskBytes, averageSamples, type Sample, usageSampler } from './usage.js';
+import { measureDiskBytes, averageSamples, type Sample, createUsageSampler } from './usage.js';
 
 /** Time for the startup garbage to be collected. */
 const settleMs = 60_000;
@@ -36,10 +36,10 @@ export async function benchSteadyWork(options: Options): Promise<void> {
   const { root, seconds, json, snapshotDirectory } = options;
   const report = new SteadyReport(json);
   if (snapshotDirectory === undefined) return measureCluster(options, report);
-  const stopping = new AbortController();
+  const abortController = new AbortController();
   const snapshotRun = { root, seconds, directory: resolve(snapshotDirectory) };
   // If the snapshot cluster fails, the error is only reported, so that hours of measurements are not lost.
-  const snapshots = runSnapshotCluster(snapshotRun, stopping.signal).catch((error: unknown) => {
+  const snapshotPairs = runSnapshotCluster(snapshotRun, abortController.signal).catch((error: unknown) => {
     process.stderr.write(`no heap snapshots: ${messageOf(error)}\n`);
     process.exitCode = 1;
     return [];
@@ -47,11 +47,11 @@ export async function benchSteadyWork(options: Options): Promise<void> {
   try {
     await measureCluster(options, report);
     const readCensus = (path: string) => sumBytesByRetainer(JSON.parse(readFileSync(path, 'utf8')));
-    for (const pair of await snapshots)
+    for (const pair of await snapshotPairs)
       report.printHeapGrowth(pair, computeHeapGrowth(readCensus(pair.middlePath), readCensus(pair.endPath)));
   } finally {
-    stopping.abort();
-    await snapshots;
+    abortController.abort();
+    await snapshotPairs;
   }
 }
 
@@ -60,23 +60,23 @@ async function measureCluster({ root, seconds }: Options, report: SteadyReport):
   const cluster = new BenchCluster(root);
   const { processes } = cluster;
   const probe = new HeapProbe();
-  const show = async (when: string, samples: readonly Sample[]) => {
+  const printUsage = async (label: string, samples: readonly Sample[]) => {
     const usage = averageSamples(samples);
-    report.usage(when, usage, await measureDiskBytes(processes.dataDirectory));
+    report.printUsage(label, usage, await measureDiskBytes(processes.dataDirectory));
     return usage;
   };
   try {
-    await probe.up(processes);
-    const sample = usageSampler(processes, probe);
+    await probe.startCluster(processes);
+    const takeSample = createUsageSampler(processes, probe);
     await sleep(settleMs);
-    const fresh = await show('new', [await sample()]);
-    const work = new SteadyWorkload(await cluster.connect(), processes);
-    await work.deploy();
-    const phases = await runRounds({ work, sample, show }, seconds * 1000);
-    await work.remove();
+    const fresh = await printUsage('new', [await takeSample()]);
+    const workload = new SteadyWorkload(await cluster.connect(), processes);
+    await workload.deploy();
+    const phases = await runRounds({ workload, takeSample, printUsage }, seconds * 1000);
+    await workload.remove();
     await sleep(idleMs);
-    const idle = await show('after five idle minutes', [await sample()]);
-    report.summary({ fresh, ...phases, idle }, describeMachine(root));
+    const idle = await printUsage('after five idle minutes', [await takeSample()]);
+    report.printSummary({ fresh, ...phases, idle }, describeMachine(root));
   } finally {
     await cluster.remove();
     probe.remove();
@@ -84,16 +84,16 @@ async function measureCluster({ root, seconds }: Options, report: SteadyReport):
 }
 
 interface Dependencies {
-  readonly work: SteadyWorkload;
-  readonly sample: () => Promise<Sample>;
-  readonly show: (when: string, samples: readonly Sample[]) => Promise<unknown>;
+  readonly workload: SteadyWorkload;
+  readonly takeSample: () => Promise<Sample>;
+  readonly printUsage: (label: string, samples: readonly Sample[]) => Promise<unknown>;
 }
 
 /**
  * Runs workload rounds for `durationMs`, counting those that fail or run late. Returns the mean usage
  * halfway, at three quarters and at the end of the run.
  */
-async function runRounds({ work, sample, show }: Dependencies, durationMs: number) {
+async function runRounds({ workload, takeSample, printUsage }: Dependencies, durationMs: number) {
   const startedAtMs = performance.now();
   const elapsedMs = () => performance.now() - startedAtMs;
   const samples: { readonly atMs: number; readonly usage: Sample }[] = [];
@@ -103,8 +103,8 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
   for (let round = 1; lastReportAtMs < durationMs; round += 1) {
     const atMs = elapsedMs();
     try {
-      samples.push({ atMs, usage: await sample() });
-      await work.runRound(round);
+      samples.push({ atMs, usage: await takeSample() });
+      await workload.runRound(round);
     } catch (error) {
       failedRounds += 1;
       process.stderr.write(`round ${round} failed: ${messageOf(error)}\n`);
@@ -115,15 +115,15 @@ async function runRounds({ work, sample, show }: Dependencies, durationMs: numbe
     if (elapsedMs() < Math.min(lastReportAtMs + reportEveryMs, durationMs)) continue;
     const recentSamples = samplesBetween(lastReportAtMs);
     lastReportAtMs = elapsedMs();
-    await show(
+    await printUsage(
       `${Math.round(lastReportAtMs / 60_000)} min: ${round} rounds, ${failedRounds} failed, ${lateRounds} late`,
       recentSamples,
     );
   }
-  const spanMs = Math.max(durationMs * averagingFraction, 3 * roundMs);
+  const windowMs = Math.max(durationMs * averagingFraction, 3 * roundMs);
   return {
-    middle: averageSamples(samplesBetween((durationMs - spanMs) / 2, (durationMs + spanMs) / 2)),
-    threeQuarters: averageSamples(samplesBetween(0.75 * durationMs - spanMs, 0.75 * durationMs)),
-    end: averageSamples(samplesBetween(durationMs - spanMs)),
+    middle: averageSamples(samplesBetween((durationMs - windowMs) / 2, (durationMs + windowMs) / 2)),
+    threeQuarters: averageSamples(samplesBetween(0.75 * durationMs - windowMs, 0.75 * durationMs)),
+    end: averageSamples(samplesBetween(durationMs - windowMs)),
   };
 }

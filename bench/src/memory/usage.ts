@@ -26,7 +26,7 @@ export async function listClusterProcesses(cluster: TestCluster): Promise<Cluste
 }
 
 /** Returns a function that measures the supervisor and all components that run. */
-export function usageSampler(cluster: TestCluster, probe: HeapProbe): () => Promise<Sample> {
+export function createUsageSampler(cluster: TestCluster, probe: HeapProbe): () => Promise<Sample> {
   let processes: readonly ClusterProcess[] = [];
   const isRunning = (pid: number | null): pid is number => existsSync(`/proc/${pid}/exe`);
   return async () => {
@@ -36,13 +36,13 @@ export function usageSampler(cluster: TestCluster, probe: HeapProbe): () => Prom
       processes = await listClusterProcesses(cluster);
     const sample = new Map<string, Usage>();
     for (const { name, pid } of processes) {
-      if (isRunning(pid)) sample.set(name, usageOf(pid, await probe.usage(pid)));
+      if (isRunning(pid)) sample.set(name, readUsage(pid, await probe.readUsage(pid)));
     }
     return sample;
   };
 }
 
-function usageOf(pid: number, { heapUsed, heapTotal, external }: NodeJS.MemoryUsage): Usage {
+function readUsage(pid: number, { heapUsed, heapTotal, external }: NodeJS.MemoryUsage): Usage {
   const { proportionalBytes, anonymousBytes } = readProcessMetrics(pid);
   return {
     proportionalBytes,
@@ -54,7 +54,7 @@ function usageOf(pid: number, { heapUsed, heapTotal, external }: NodeJS.MemoryUs
   };
 }
 
-export function sumOf(usages: readonly Usage[], divisor = 1): Usage {
+export function sumUsages(usages: readonly Usage[], divisor = 1): Usage {
   const sum = (key: keyof Usage) => usages.reduce((total, usage) => total + usage[key], 0) / divisor;
   return {
     proportionalBytes: sum('proportionalBytes'),
@@ -71,9 +71,9 @@ export function averageSamples(samples: readonly Sample[]): Sample {
   const means = new Map<string, Usage>();
   for (const name of new Set(samples.flatMap((sample) => [...sample.keys()]))) {
     const usages = samples.flatMap((sample) => sample.get(name) ?? []);
-    means.set(name, sumOf(usages, usages.length));
+    means.set(name, sumUsages(usages, usages.length));
   }
-  return means.set('all', sumOf([...means.values()]));
+  return means.set('all', sumUsages([...means.values()]));
 }
 
 /** The size of each folder in the data directory, and the total under the name `all`. */

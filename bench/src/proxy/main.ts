@@ -57,7 +57,7 @@ export async function benchProxy(options: ProxyBenchOptions): Promise<void> {
     for (const row of rows) {
       if (options.only !== undefined && !row.name.includes(options.only)) continue;
       const pairs = await measureAlternately(servers.proxies, row, options.rounds * options.seconds);
-      const medianOf = (selectValue: (turn: SamplePair) => number) => median(pairs.map(selectValue));
+      const medianOf = (selectValue: (pair: SamplePair) => number) => median(pairs.map(selectValue));
       results.push({
         name: row.name,
         unit: row.unit,
@@ -86,11 +86,11 @@ async function measureAlternately(
 ): Promise<SamplePair[]> {
   const pairs: SamplePair[] = [];
   // The first round warms up the JIT compiler, and its result is discarded.
-  for (let turn = 0; turn <= count; turn += 1) {
-    const isKubeProxyFirst = turn % 2 === 1;
+  for (let round = 0; round <= count; round += 1) {
+    const isKubeProxyFirst = round % 2 === 1;
     const kubeProxySample = isKubeProxyFirst ? await measure(kubeProxy, row) : undefined;
-    const sample = await measure(haproxy, row);
-    pairs.push({ haproxy: sample, kubeProxy: kubeProxySample ?? (await measure(kubeProxy, row)) });
+    const haproxySample = await measure(haproxy, row);
+    pairs.push({ haproxy: haproxySample, kubeProxy: kubeProxySample ?? (await measure(kubeProxy, row)) });
   }
   return pairs.slice(1);
 }
@@ -102,10 +102,10 @@ async function measure(proxy: ProxyServer, row: Row): Promise<Sample> {
   const output = await run('wrk', ['-t1', `-c${clients}`, '-d1s', ...headerArgs, url]);
   const cpuSeconds = proxy.cpuSeconds() - cpuSecondsBefore;
   const requestCount = Number(/(\d+) requests in/.exec(output)?.[1]);
-  const took = Number(/requests in ([\d.]+)s/.exec(output)?.[1]);
-  if (!(requestCount > 0) || !(took > 0)) throw new Error(`unexpected output of wrk:\n${output}`);
+  const elapsedSeconds = Number(/requests in ([\d.]+)s/.exec(output)?.[1]);
+  if (!(requestCount > 0) || !(elapsedSeconds > 0)) throw new Error(`unexpected output of wrk:\n${output}`);
   // For rows with responses of 1,000,000 bytes, requests per second equal MB per second.
-  return { rate: requestCount / took, perCpuSecond: requestCount / cpuSeconds };
+  return { rate: requestCount / elapsedSeconds, perCpuSecond: requestCount / cpuSeconds };
 }
 
 function run(command: string, args: readonly string[]): Promise<string> {

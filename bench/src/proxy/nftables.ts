@@ -47,7 +47,7 @@ link set eth0 up
 route add 169.254.1.1 dev eth0 scope link
 route add default via 169.254.1.1
 END`;
-const setUpNode = `ip link set lo up && ip addr add ${nodeIp}/32 dev lo && echo 1 >/proc/sys/net/ipv4/ip_forward`;
+const setUpNodeScript = `ip link set lo up && ip addr add ${nodeIp}/32 dev lo && echo 1 >/proc/sys/net/ipv4/ip_forward`;
 
 /**
  * Compares the rules of `--proxy-mode nftables` with HAProxy on the same node, between two pods in separate
@@ -63,9 +63,9 @@ export async function benchNftables(
   const children: ChildProcess[] = [];
   try {
     const clientPid = await startTestNetwork(directory, children);
-    const measureRate = async (to: string, { path, headers }: RequestRow) => {
+    const measureRate = async (targetAddress: string, { path, headers }: RequestRow) => {
       const headerArgs = headers.flatMap((header) => ['-H', header]);
-      const args = ['-t1', `-c${clients}`, `-d${seconds}s`, ...headerArgs, `http://${to}${path}`];
+      const args = ['-t1', `-c${clients}`, `-d${seconds}s`, ...headerArgs, `http://${targetAddress}${path}`];
       const output = await run('nsenter', [`--net=/proc/${clientPid}/ns/net`, 'wrk', ...args]);
       const rate = Number(/Requests\/sec:\s*([\d.]+)/.exec(output)?.[1]);
       if (!(rate > 0)) throw new Error(`unexpected output of wrk:\n${output}`);
@@ -98,16 +98,16 @@ export async function benchNftables(
 
 /** Starts a node with HAProxy, a Service and two pods: nginx and a client. Returns the client pod's PID. */
 async function startTestNetwork(directory: string, children: ChildProcess[]): Promise<number> {
-  const [nodePid, clientPid, server] = [
+  const [nodePid, clientPid, serverPid] = [
     await startNamespace(children),
     await startNamespace(children),
     await startNamespace(children),
   ];
   const nodeNetnsArgs = [`--net=/proc/${nodePid}/ns/net`];
-  await run('nsenter', [...nodeNetnsArgs, 'sh', '-c', setUpNode]);
+  await run('nsenter', [...nodeNetnsArgs, 'sh', '-c', setUpNodeScript]);
   for (const [device, address, pid] of [
     ['client', clientIp, clientPid],
-    ['server', serverIp, server],
+    ['server', serverIp, serverPid],
   ] as const)
     await run('nsenter', [...nodeNetnsArgs, 'sh', '-c', connectPodScript, 'sh', device, address, `${pid}`]);
   const writeConfig = (name: string, text: string) => {
@@ -123,7 +123,7 @@ async function startTestNetwork(directory: string, children: ChildProcess[]): Pr
   ];
   const haproxyAddress = `${nodeIp}:${haproxyPort}`;
   const haproxy = ['haproxy', '-f', writeConfig('haproxy.cfg', haproxyConfig(haproxyAddress, `${serverIp}:80`))];
-  children.push(spawn('nsenter', [`--net=/proc/${server}/ns/net`, ...nginxCommand], { stdio: 'ignore' }));
+  children.push(spawn('nsenter', [`--net=/proc/${serverPid}/ns/net`, ...nginxCommand], { stdio: 'ignore' }));
   children.push(spawn('nsenter', [...nodeNetnsArgs, ...haproxy], { stdio: 'ignore' }));
   await applyRules(nodeNetnsArgs);
   const waitScript = `until wget -q -O /dev/null http://${haproxyAddress}/; do sleep 0.1; done`;

@@ -44,14 +44,14 @@ export async function startServers(root: string, directory: string): Promise<Ser
     ]),
     spawnServer(
       process.execPath,
-      await endpointArgs({ root, directory, debugPort, listenPort: kubeProxyPort, to: nginxPort }),
+      await endpointArgs({ root, directory, debugPort, listenPort: kubeProxyPort, targetPort: nginxPort }),
     ),
   ] as const;
   const stop = () => {
     for (const child of children) child.kill();
   };
   try {
-    await Promise.all([nginxPort, haproxyPort, kubeProxyPort].map(untilListening));
+    await Promise.all([nginxPort, haproxyPort, kubeProxyPort].map(waitUntilListening));
   } catch (error) {
     stop();
     throw error;
@@ -107,7 +107,7 @@ http {
 `;
 }
 
-export function haproxyConfig(listenAddress: string, to: string): string {
+export function haproxyConfig(listenAddress: string, backendAddress: string): string {
   return `
 global
   nbthread 1
@@ -118,7 +118,7 @@ defaults
   timeout server 60s
 listen service
   bind ${listenAddress} backlog 4096
-  server nginx ${to}
+  server nginx ${backendAddress}
 `;
 }
 
@@ -128,7 +128,7 @@ interface EndpointOptions {
   /** The port of the endpoint component's own server (`--listen`). */
   readonly debugPort: number;
   readonly listenPort: number;
-  readonly to: number;
+  readonly targetPort: number;
 }
 
 const nodeFlags = [
@@ -140,7 +140,7 @@ const nodeFlags = [
  * Returns the command line of endpoint.mjs, a TCP forwarder. It stands in for kube-proxy here, because it has
  * the same data plane and needs no cluster.
  */
-async function endpointArgs({ root, directory, debugPort, listenPort, to }: EndpointOptions): Promise<string[]> {
+async function endpointArgs({ root, directory, debugPort, listenPort, targetPort }: EndpointOptions): Promise<string[]> {
   const pkiDirectory = join(directory, 'pki');
   const name = 'endpoint-0';
   await ensurePki(createRealWorld({ host: 'bench' }), pkiDirectory, [
@@ -156,7 +156,7 @@ async function endpointArgs({ root, directory, debugPort, listenPort, to }: Endp
       '--cert-file': join(pkiDirectory, `${name}.crt`),
       '--key-file': join(pkiDirectory, `${name}.key`),
       '--log-file': join(directory, 'endpoint.log'),
-      '--forward': `127.0.0.1:${listenPort}=127.0.0.1:${to}`,
+      '--forward': `127.0.0.1:${listenPort}=127.0.0.1:${targetPort}`,
     }),
   ];
 }
@@ -177,7 +177,7 @@ function findFreePort(): Promise<number> {
   });
 }
 
-async function untilListening(port: number): Promise<void> {
+async function waitUntilListening(port: number): Promise<void> {
   const deadlineAtMs = Date.now() + startTimeoutMs;
   while (!(await acceptsConnections(port))) {
     if (Date.now() > deadlineAtMs) throw new Error(`nothing listens at port ${port}`);

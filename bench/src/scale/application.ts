@@ -56,14 +56,14 @@ export class Application {
       const items = buildDeploymentAndService(name);
       await this.#cluster.kubectl().applyText(JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
     }
-    await this.untilReady();
+    await this.waitUntilReady();
   }
 
   /** Replaces the pods of a tenth of the Services. */
   async rollOut(): Promise<void> {
     const restartedApps = this.#appNames.filter((_, at) => at % 10 === 0);
     await this.#cluster.kubectl()('rollout', 'restart', 'deployment', ...restartedApps);
-    await this.untilReady();
+    await this.waitUntilReady();
   }
 
   /** Stops a node's heartbeats until its pods are evicted. */
@@ -74,11 +74,11 @@ export class Application {
     await until('the pods are evicted', async () => !(await listNodePods()).includes('Running'), waitOptions);
     await kubectl('annotate', 'node', 'hollow-0', 'hollow.kubelab.dev/heartbeat-');
     await until('the pods are gone', async () => (await listNodePods()) === '', waitOptions);
-    await this.untilReady();
+    await this.waitUntilReady();
     await sleep(settleMs);
   }
 
-  async untilReady(): Promise<void> {
+  async waitUntilReady(): Promise<void> {
     const isReady = async () =>
       (await this.#cluster.kubectl().json('get', 'deployments'))
         .items()

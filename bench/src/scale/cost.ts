@@ -34,7 +34,7 @@ export async function measureCost(
   historyPid?: number,
 ): Promise<Cost> {
   const readHistoryUsage = historyPid === undefined ? undefined : startUsageMeter(historyPid);
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   const client = await work();
-  return { name, ms: performance.now() - startedMs, client, ...(readHistoryUsage && { history: readHistoryUsage() }) };
+  return { name, ms: performance.now() - startedAtMs, client, ...(readHistoryUsage && { history: readHistoryUsage() }) };
 }

@@ -73,7 +73,7 @@ async function* measureAtSize(root: string, pods: number): AsyncGenerator<{ hour
       costs.push(await measureCost('backup', commandRunner(`backup ${hours}.tar`)));
       costs.push(await measureCost('restore', commandRunner(`restore ${hours}.tar --yes`)));
       yield { hours, costs };
-      await application.untilReady();
+      await application.waitUntilReady();
       await kubelab('stop', 'history-0');
     }
   } finally {

@@ -37,8 +37,8 @@ export async function measureDashboardCosts(
     if (renderer === undefined) throw new Error('Chromium has no renderer');
     const costs: Cost[] = [];
     const measureAction = async (name: string, work: () => Promise<unknown>) => {
-      const usage = startUsageMeter(renderer.id);
-      costs.push(await measureCost(`page: ${name}`, () => work().then(usage), historyPid));
+      const readUsage = startUsageMeter(renderer.id);
+      costs.push(await measureCost(`page: ${name}`, () => work().then(readUsage), historyPid));
     };
     // Signing in opens the topology view. Waits for it to finish rendering, so that it does not distort the
     // first measurement.

@@ -32,7 +32,7 @@ interface Metrics {
   readonly preempted: number;
 }
 
-const wait = () => new Promise<void>((resolve) => setTimeout(resolve, pollMs));
+const waitForNextPoll = () => new Promise<void>((resolve) => setTimeout(resolve, pollMs));
 const roundTo = (value: number, digits: number) => Number(value.toFixed(digits));
 
 /**
@@ -52,26 +52,26 @@ async function measureWorkload(workload: Workload, options: SchedulerBenchOption
     client: new Client(api),
     configuration: defaultConfiguration,
   });
-  const stop = new AbortController();
+  const abortController = new AbortController();
   const cycleTimesMs: number[] = [];
   scheduler.onDecision = ({ tookMs }) => cycleTimesMs.push(tookMs);
   scheduler.start();
-  const schedulingLoop = scheduler.lead(stop.signal);
-  while (!scheduler.isLeader) await wait();
+  const schedulingLoop = scheduler.lead(abortController.signal);
+  while (!scheduler.isLeader) await waitForNextPoll();
   const pods = workload.pendingPods(options.pods);
-  const startedMs = performance.now();
-  const startedCpu = process.cpuUsage();
+  const startedAtMs = performance.now();
+  const cpuBefore = process.cpuUsage();
   for (const pod of pods) api.put('pods', pod);
   const countBoundPods = () => api.writeCount('POST pods/binding');
-  while (countBoundPods() < pods.length && performance.now() - startedMs < timeoutMs) await wait();
-  const seconds = (performance.now() - startedMs) / 1_000;
-  const cpuUsed = process.cpuUsage(startedCpu);
-  stop.abort();
+  while (countBoundPods() < pods.length && performance.now() - startedAtMs < timeoutMs) await waitForNextPoll();
+  const seconds = (performance.now() - startedAtMs) / 1_000;
+  const cpuUsed = process.cpuUsage(cpuBefore);
+  abortController.abort();
   scheduler.stop();
   await schedulingLoop;
   cycleTimesMs.sort((a, b) => a - b);
-  const quantile = (share: number) =>
-    cycleTimesMs[Math.min(cycleTimesMs.length - 1, Math.floor(cycleTimesMs.length * share))] ?? 0;
+  const quantile = (fraction: number) =>
+    cycleTimesMs[Math.min(cycleTimesMs.length - 1, Math.floor(cycleTimesMs.length * fraction))] ?? 0;
   return {
     workload: workload.name,
     nodes: options.nodes,

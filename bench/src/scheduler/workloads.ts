@@ -12,7 +12,7 @@ export interface Workload {
   readonly objects: readonly { readonly resource: string; readonly object: KubeObject }[];
 }
 
-const zone = 'topology.kubernetes.io/zone';
+const zoneLabel = 'topology.kubernetes.io/zone';
 const hostnameLabel = 'kubernetes.io/hostname';
 
 /** A node with 4 cores, 32 GiB and room for 110 pods, in one of ten zones. */
@@ -21,15 +21,15 @@ export function buildHollowNode(index: number): Node {
   return {
     apiVersion: 'v1',
     kind: 'Node',
-    metadata: { name, labels: { [hostnameLabel]: name, [zone]: `zone-${index % 10}` } },
+    metadata: { name, labels: { [hostnameLabel]: name, [zoneLabel]: `zone-${index % 10}` } },
     spec: {},
     status: { allocatable: { cpu: '4', memory: '32Gi', pods: '110', 'ephemeral-storage': '100Gi' } },
   };
 }
 
-type Spec = Partial<NonNullable<Pod['spec']>>;
+type PodSpecOverrides = Partial<NonNullable<Pod['spec']>>;
 
-function buildPod(name: string, labels: Record<string, string>, spec: Spec = {}, cpu = '100m'): Pod {
+function buildPod(name: string, labels: Record<string, string>, spec: PodSpecOverrides = {}, cpu = '100m'): Pod {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -97,7 +97,7 @@ export const workloads: readonly Workload[] = [
     pendingPods: (count) =>
       generatePods(count, (index) => {
         const group = `g${index % 10}`;
-        const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(zone, group)] };
+        const podAffinity = { requiredDuringSchedulingIgnoredDuringExecution: [affinityTerm(zoneLabel, group)] };
         return buildPod(`pod-${index}`, { group }, { affinity: { podAffinity } });
       }),
     objects: [],
@@ -128,7 +128,7 @@ export const workloads: readonly Workload[] = [
             topologySpreadConstraints: [
               {
                 maxSkew: 5,
-                topologyKey: zone,
+                topologyKey: zoneLabel,
                 whenUnsatisfiable: 'DoNotSchedule',
                 labelSelector: { matchLabels: { app: 'bench' } },
               },

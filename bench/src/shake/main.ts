@@ -32,8 +32,8 @@ const operatorCommands: Readonly<Record<string, readonly string[]>> = {
  */
 export function benchShake(options: Options): void {
   const { root, rounds, jobs, only = '', json } = options;
-  const table = readFileSync(join(root, 'examples/shake/README.md'), 'utf8');
-  const buggyVariants = [...table.matchAll(/^\| (\w+) \| `([\w-]+)` \|/gm)].map(
+  const readmeText = readFileSync(join(root, 'examples/shake/README.md'), 'utf8');
+  const buggyVariants = [...readmeText.matchAll(/^\| (\w+) \| `([\w-]+)` \|/gm)].map(
     ([, operator = '', variant = '']) => ({ operator, variant }),
   );
   const correctVariants = Object.keys(operatorCommands).map((operator) => ({ operator, variant: 'correct' }));
@@ -42,8 +42,8 @@ export function benchShake(options: Options): void {
   print(`${Object.values(describeMachine(root)).join(', commit ')}, --jobs ${jobs}`);
   const rows = searches
     .filter(({ operator, variant }) => `${operator} ${variant}`.includes(only))
-    .map((subject) => {
-      const row = runSearch(options, subject);
+    .map((search) => {
+      const row = runSearch(options, search);
       const outcomes = Object.entries(row.outcomes).map(([outcome, count]) => `${count} ${outcome}`);
       const timesText = `${row.secondsPerPlan.toFixed(2)} s a plan, ${Math.round(row.seconds)} s in all`;
       print(
@@ -51,19 +51,19 @@ export function benchShake(options: Options): void {
       );
       return row;
     });
-  const share = (isCorrect: boolean) => {
+  const formatFindingRate = (isCorrect: boolean) => {
     const matchingRows = rows.filter(({ variant }) => (variant === 'correct') === isCorrect);
     return `${matchingRows.filter(({ findings }) => findings.length > 0).length} of ${matchingRows.length}`;
   };
-  print(`mistakes found: ${share(false)}; searches of correct operators with a finding: ${share(true)}`);
+  print(`mistakes found: ${formatFindingRate(false)}; searches of correct operators with a finding: ${formatFindingRate(true)}`);
   if (json) process.stdout.write(`${JSON.stringify({ ...describeMachine(root), jobs: Number(jobs), rows })}\n`);
 }
 
 function runSearch({ root, jobs }: Options, { operator, variant }: { operator: string; variant: string }) {
   const cwd = join(root, 'examples/shake');
-  const shake = ['shake', '--crds', 'crds.yaml', '--jobs', jobs, '-o', 'json', `${operator}.yaml`];
+  const shakeArgs = ['shake', '--crds', 'crds.yaml', '--jobs', jobs, '-o', 'json', `${operator}.yaml`];
   const operatorCommand = [...(operatorCommands[operator] ?? []), ...(variant === 'correct' ? [] : [variant])];
-  const result = spawnSync(process.execPath, [join(root, 'cli/dist/src/main.js'), ...shake, '--', ...operatorCommand], {
+  const result = spawnSync(process.execPath, [join(root, 'cli/dist/src/main.js'), ...shakeArgs, '--', ...operatorCommand], {
     cwd,
     env: { ...process.env, INIT_CWD: cwd },
     encoding: 'utf8',

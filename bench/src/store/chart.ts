@@ -5,7 +5,7 @@ const width = 860;
 const rowHeight = 26;
 const marginLeft = 290;
 const marginRight = 190;
-const top = 64;
+const marginTop = 64;
 
 /**
  * Returns an SVG chart of the store benchmark. It shows kubelab's ratios to etcd as bars on a logarithmic
@@ -18,17 +18,17 @@ export function drawChart(
   const ratioMax = Math.max(10, ...results.map(({ ratio }) => ratio));
   const ratioMin = Math.min(0.5, ...results.map(({ ratio }) => ratio));
   const scale = (width - marginLeft - marginRight) / Math.log(ratioMax / ratioMin);
-  const x = (ratio: number) => marginLeft + Math.log(ratio / ratioMin) * scale;
-  const height = top + results.length * rowHeight + 34;
+  const ratioToX = (ratio: number) => marginLeft + Math.log(ratio / ratioMin) * scale;
+  const height = marginTop + results.length * rowHeight + 34;
   const ticks = [0.5, 1, 2, 5, 10, 20, 50].filter((tick) => tick >= ratioMin && tick <= ratioMax);
   const gridLines = ticks.map(
     (tick) =>
-      `<line x1="${x(tick)}" x2="${x(tick)}" y1="${top - 6}" y2="${height - 28}" class="${tick === 1 ? 'one' : 'grid'}"/>` +
-      `<text x="${x(tick)}" y="${height - 12}" text-anchor="middle" class="small">${tick}x</text>`,
+      `<line x1="${ratioToX(tick)}" x2="${ratioToX(tick)}" y1="${marginTop - 6}" y2="${height - 28}" class="${tick === 1 ? 'one' : 'grid'}"/>` +
+      `<text x="${ratioToX(tick)}" y="${height - 12}" text-anchor="middle" class="small">${tick}x</text>`,
   );
   const bars = results.map((result, index) => {
-    const y = top + index * rowHeight;
-    const [barLeft, to] = [Math.min(x(1), x(result.ratio)), Math.max(x(1), x(result.ratio))];
+    const y = marginTop + index * rowHeight;
+    const [barLeft, barRight] = [Math.min(ratioToX(1), ratioToX(result.ratio)), Math.max(ratioToX(1), ratioToX(result.ratio))];
     const barClass = result.ratio >= result.goal ? 'good' : result.ratio >= 1 ? 'fair' : 'poor';
     const unit = result.unit === '/s' ? '/s' : ` ${result.unit}`;
     const valueLabels = [result.kubelab, result.etcd].map(({ value }) =>
@@ -36,9 +36,9 @@ export function drawChart(
     );
     return (
       `<text x="${marginLeft - 10}" y="${y + 15}" text-anchor="end">${result.name}</text>` +
-      `<rect x="${barLeft}" y="${y + 3}" width="${Math.max(1, to - barLeft)}" height="16" rx="3" class="${barClass}"/>` +
-      `<line x1="${x(result.goal)}" x2="${x(result.goal)}" y1="${y}" y2="${y + 22}" class="goal"/>` +
-      `<text x="${Math.max(to, x(result.goal)) + 6}" y="${y + 15}" class="strong">${result.ratio.toFixed(result.ratio < 2 ? 2 : 1)}x</text>` +
+      `<rect x="${barLeft}" y="${y + 3}" width="${Math.max(1, barRight - barLeft)}" height="16" rx="3" class="${barClass}"/>` +
+      `<line x1="${ratioToX(result.goal)}" x2="${ratioToX(result.goal)}" y1="${y}" y2="${y + 22}" class="goal"/>` +
+      `<text x="${Math.max(barRight, ratioToX(result.goal)) + 6}" y="${y + 15}" class="strong">${result.ratio.toFixed(result.ratio < 2 ? 2 : 1)}x</text>` +
       `<text x="${width - 8}" y="${y + 15}" text-anchor="end" class="small">${valueLabels.join(' | ')}${unit}</text>`
     );
   });

@@ -10,7 +10,7 @@ const members = [0, 1, 2] as const;
 const jobTimeoutMs = 900_000;
 const driverOutputBytesMax = 1 << 20;
 
-export interface Tls {
+export interface TlsFiles {
   readonly caFile: string;
   readonly certFile: string;
   readonly keyFile: string;
@@ -24,10 +24,10 @@ export abstract class StoreCluster {
   abstract readonly name: string;
   abstract readonly version: string;
   readonly directory: string;
-  readonly tlsOf: (name: string) => Tls;
+  readonly tlsOf: (name: string) => TlsFiles;
   readonly #processes = new Map<number, ChildProcess>();
 
-  constructor(directory: string, tlsOf: (name: string) => Tls) {
+  constructor(directory: string, tlsOf: (name: string) => TlsFiles) {
     this.directory = directory;
     this.tlsOf = tlsOf;
   }
@@ -67,7 +67,7 @@ export abstract class StoreCluster {
   }
 
   /** Runs the load driver with one task, and returns its report. */
-  async runDriver(taskOptions: Omit<DriverTask, 'endpoints' | keyof Tls>): Promise<DriverReport> {
+  async runDriver(taskOptions: Omit<DriverTask, 'endpoints' | keyof TlsFiles>): Promise<DriverReport> {
     const [program = '', ...args] = this.driverCommand();
     const endpoints = members.map((member) => this.endpoint(member));
     const task: DriverTask = { ...taskOptions, endpoints, ...this.tlsOf('driver') };
@@ -90,14 +90,14 @@ export abstract class StoreCluster {
       `--cert=${certFile}`,
       `--key=${keyFile}`,
     ];
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     await execFileAsync('etcdctl', [...connectionFlags, 'snapshot', 'save', file], {
       timeout: jobTimeoutMs,
       env: { ...process.env, ETCDCTL_API: '3' },
     });
-    const tookMs = performance.now() - startedMs;
+    const elapsedMs = performance.now() - startedAtMs;
     rmSync(file);
-    return tookMs;
+    return elapsedMs;
   }
 
   /** Resident memory in bytes of the member that uses the most. */
@@ -132,7 +132,7 @@ export class KubelabCluster extends StoreCluster {
   readonly #root: string;
   readonly #backend: string;
 
-  constructor(directory: string, tlsOf: (name: string) => Tls, root: string, backend = 'memory') {
+  constructor(directory: string, tlsOf: (name: string) => TlsFiles, root: string, backend = 'memory') {
     super(directory, tlsOf);
     this.#root = root;
     this.#backend = backend;
@@ -196,7 +196,7 @@ export class EtcdCluster extends StoreCluster {
   readonly version: string;
   readonly #driverPath: string;
 
-  constructor(directory: string, tlsOf: (name: string) => Tls, driverPath: string) {
+  constructor(directory: string, tlsOf: (name: string) => TlsFiles, driverPath: string) {
     super(directory, tlsOf);
     this.#driverPath = driverPath;
     const { stdout } = spawnSync('etcd', ['--version'], { encoding: 'utf8' });

@@ -38,19 +38,19 @@ class Driver {
   run(): Promise<DriverReport> {
     switch (this.#task.operation) {
       case 'watch':
-        return this.#watch();
+        return this.#measureWatchRate();
       case 'fill':
         return this.#fillStore();
       case 'longestGap':
         return this.#measureLongestGap();
       case 'untilWritten':
-        return this.#untilWritten();
+        return this.#writeUntilAccepted();
       default:
         return this.#runClientLoops();
     }
   }
 
-  #store(clientIndex: number): Store {
+  #storeForClient(clientIndex: number): Store {
     const store = this.#stores[clientIndex % this.#stores.length];
     if (store === undefined) throw new Error('a job needs a connection');
     return store;
@@ -102,7 +102,7 @@ class Driver {
     const now = () => this.#world.clock.monotonicMs();
     const leases = await Promise.all(
       Array.from({ length: clients }, async (_, n) => {
-        const store = this.#store(n);
+        const store = this.#storeForClient(n);
         const lease =
           operation === 'keepAlive' ? (await store.leaseGrant({ id: 0n, ttl: leaseSeconds })).id : 0n;
         // Connect before the measurement starts.
@@ -119,18 +119,18 @@ class Driver {
         if (sentAtMs > fromMs) latenciesMs.push(now() - sentAtMs);
       }
     };
-    await Promise.all(leases.map((lease, n) => runClient(this.#store(n), lease)));
-    return summary(latenciesMs, (now() - fromMs) / 1_000);
+    await Promise.all(leases.map((lease, n) => runClient(this.#storeForClient(n), lease)));
+    return summarizeLatencies(latenciesMs, (now() - fromMs) / 1_000);
   }
 
   /** Measures watch events per second. One client writes, and every watcher receives every put. */
-  async #watch(): Promise<DriverReport> {
+  async #measureWatchRate(): Promise<DriverReport> {
     const { clients, warmUpSeconds, seconds } = this.#task;
     const { clock, timers } = this.#world;
     let receivedEvents = 0;
     const prefix = toBytes('watched/');
     const watchStarts = Array.from({ length: clients }, (_, n) => {
-      const watch = this.#store(n).watch({ key: prefix, rangeEnd: prefixEnd(prefix) });
+      const watch = this.#storeForClient(n).watch({ key: prefix, rangeEnd: prefixEnd(prefix) });
       return new Promise<void>((resolve) => {
         const countEvents = async () => {
           for await (const { events } of watch) {
@@ -148,7 +148,7 @@ class Driver {
     for (let puts = 0; clock.monotonicMs() < untilMs; puts += 1) {
       if (clock.monotonicMs() > fromMs) warmUpEvents ??= receivedEvents;
       while (puts - receivedEvents / clients > writerLeadMax && clock.monotonicMs() < untilMs) await timers.sleep(0);
-      await this.#store(0).txn(this.#putRequest(toBytes(`watched/${puts % 100}`)));
+      await this.#storeForClient(0).txn(this.#putRequest(toBytes(`watched/${puts % 100}`)));
     }
     const operations = receivedEvents - (warmUpEvents ?? 0);
     return { operations, seconds: (clock.monotonicMs() - fromMs) / 1_000, p50Ms: 0, p99Ms: 0 };
@@ -157,7 +157,7 @@ class Driver {
   async #fillStore(): Promise<DriverReport> {
     const { clients, keys } = this.#task;
     const { clock } = this.#world;
-    const startedMs = clock.monotonicMs();
+    const startedAtMs = clock.monotonicMs();
     const writeBatches = async (store: Store) => {
       for (let firstIndex = this.#nextKeyIndex; firstIndex < keys; firstIndex = this.#nextKeyIndex) {
         this.#nextKeyIndex += fillBatchSize;
@@ -170,14 +170,14 @@ class Driver {
         await store.txn({ compare: [], success, failure: [] });
       }
     };
-    await Promise.all(Array.from({ length: clients }, (_, n) => writeBatches(this.#store(n))));
-    return { operations: keys, seconds: (clock.monotonicMs() - startedMs) / 1_000, p50Ms: 0, p99Ms: 0 };
+    await Promise.all(Array.from({ length: clients }, (_, n) => writeBatches(this.#storeForClient(n))));
+    return { operations: keys, seconds: (clock.monotonicMs() - startedAtMs) / 1_000, p50Ms: 0, p99Ms: 0 };
   }
 
-  async #untilWritten(): Promise<DriverReport> {
+  async #writeUntilAccepted(): Promise<DriverReport> {
     for (;;) {
       try {
-        await this.#store(0).txn(this.#putRequest(toBytes('probe')), { deadlineMs: probeTimeoutMs });
+        await this.#storeForClient(0).txn(this.#putRequest(toBytes('probe')), { deadlineMs: probeTimeoutMs });
         const nowMs = this.#world.clock.nowMs();
         // The latency fields carry the timestamp of the successful write.
         return { operations: 1, seconds: 0, p50Ms: nowMs, p99Ms: nowMs };
@@ -198,7 +198,7 @@ class Driver {
     let longestGapMs = 0;
     let writeCount = 0;
     while (clock.monotonicMs() < untilMs) {
-      const isAcknowledged = await this.#store(0)
+      const isAcknowledged = await this.#storeForClient(0)
         .txn(this.#putRequest(toBytes('gap')), { deadlineMs: gapWriteTimeoutMs })
         .then(
           () => true,
@@ -214,7 +214,7 @@ class Driver {
   }
 }
 
-function summary(latenciesMs: number[], seconds: number): DriverReport {
+function summarizeLatencies(latenciesMs: number[], seconds: number): DriverReport {
   const sorted = Float64Array.from(latenciesMs).sort();
   const latencyAt = (quantile: number) => sorted[Math.floor(quantile * (sorted.length - 1))] ?? 0;
   return { operations: sorted.length, seconds, p50Ms: latencyAt(0.5), p99Ms: latencyAt(0.99) };

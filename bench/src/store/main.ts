@@ -5,7 +5,7 @@ import { ensurePki, groups } from '@kubelab/pki';
 import { createRealWorld } from '@kubelab/world';
 import { describeMachine } from '../machine.js';
 import { drawChart } from './chart.js';
-import { type StoreCluster, buildEtcdDriver, EtcdCluster, KubelabCluster, type Tls } from './clusters.js';
+import { type StoreCluster, buildEtcdDriver, EtcdCluster, KubelabCluster, type TlsFiles } from './clusters.js';
 import {
   failoverRow,
   fillStore,
@@ -14,7 +14,7 @@ import {
   type RowResult,
   rateRows,
   sizeRows,
-  untilWritable,
+  waitUntilWritable,
   warmUpRow,
 } from './rows.js';
 
@@ -44,8 +44,8 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
   const etcd = new EtcdCluster(join(directory, 'etcd'), tlsOf, buildEtcdDriver(options.root, cacheDirectory));
   const kubelab = new KubelabCluster(join(directory, 'kubelab'), tlsOf, options.root, options.backend);
   const clusters = [kubelab, etcd];
-  const stop = () => Promise.all(clusters.map((cluster) => cluster.stop('SIGKILL')));
-  process.once('SIGINT', () => void stop().finally(() => process.exit(130)));
+  const killClusters = () => Promise.all(clusters.map((cluster) => cluster.stop('SIGKILL')));
+  process.once('SIGINT', () => void killClusters().finally(() => process.exit(130)));
   try {
     const results: RowResult[] = [];
     const rows = [...rateRows, failoverRow].filter(({ name }) => isSelected(options, name));
@@ -63,7 +63,7 @@ export async function benchStore(options: StoreBenchOptions): Promise<void> {
     }
     printReport(results, options, [kubelab, etcd]);
   } finally {
-    await stop();
+    await killClusters();
     rmSync(directory, { recursive: true, force: true });
   }
 }
@@ -72,7 +72,7 @@ function isSelected({ only }: StoreBenchOptions, name: string): boolean {
   return only === undefined || name.includes(only);
 }
 
-async function createCertificates(directory: string): Promise<(name: string) => Tls> {
+async function createCertificates(directory: string): Promise<(name: string) => TlsFiles> {
   const pkiDirectory = join(directory, 'pki');
   const world = createRealWorld({ host: 'bench' });
   const hosts = ['localhost', '127.0.0.1'];
@@ -97,7 +97,7 @@ async function restartEmpty(clusters: readonly StoreCluster[]): Promise<void> {
     await cluster.stop('SIGKILL');
     cluster.wipe();
     cluster.start();
-    await untilWritable(cluster);
+    await waitUntilWritable(cluster);
   }
 }
 
@@ -112,10 +112,10 @@ async function compareRow(
     measurements.kubelab.push(await row.measure(kubelab, options));
     measurements.etcd.push(await row.measure(etcd, options));
   }
-  const [kubelabMedian, theirs] = [median(measurements.kubelab), median(measurements.etcd)];
-  const ratio = row.unit === '/s' ? kubelabMedian.value / theirs.value : theirs.value / kubelabMedian.value;
+  const [kubelabMedian, etcdMedian] = [median(measurements.kubelab), median(measurements.etcd)];
+  const ratio = row.unit === '/s' ? kubelabMedian.value / etcdMedian.value : etcdMedian.value / kubelabMedian.value;
   const { name, unit, goal } = row;
-  const result = { name, unit, goal, kubelab: kubelabMedian, etcd: theirs, ratio };
+  const result = { name, unit, goal, kubelab: kubelabMedian, etcd: etcdMedian, ratio };
   process.stderr.write(`${formatResult(result)}\n`);
   return result;
 }

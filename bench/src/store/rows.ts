@@ -67,8 +67,8 @@ function rateRow(
         keys: keyCount,
         warmUpSeconds: warmUpSeconds + connections * warmUpSecondsPerConnection,
       };
-      const { operations, seconds: took, p50Ms, p99Ms } = await cluster.runDriver(task);
-      return { value: operations / took, p50Ms, p99Ms };
+      const { operations, seconds: elapsedSeconds, p50Ms, p99Ms } = await cluster.runDriver(task);
+      return { value: operations / elapsedSeconds, p50Ms, p99Ms };
     },
   };
 }
@@ -103,7 +103,7 @@ export const failoverRow: Row = {
   goal: 1,
   measure: async (cluster) => {
     const seconds = 6;
-    const writing = cluster.runDriver({
+    const driverRun = cluster.runDriver({
       operation: 'longestGap',
       clients: 1,
       connections: 1,
@@ -116,9 +116,9 @@ export const failoverRow: Row = {
     const leader = cluster.findLeader();
     await cluster.stop('SIGKILL', leader);
     // For this operation, the driver reports the longest gap between writes in `p50Ms`.
-    const { p50Ms } = await writing;
+    const { p50Ms } = await driverRun;
     cluster.start(leader);
-    await untilWritable(cluster);
+    await waitUntilWritable(cluster);
     return { value: p50Ms };
   },
 };
@@ -139,7 +139,7 @@ export async function fillStore(cluster: StoreCluster, count: number): Promise<v
 /** Returns the time from starting all members to the first successful write. */
 async function measureRestartMs(cluster: StoreCluster): Promise<number> {
   await cluster.stop();
-  const written = cluster.runDriver({
+  const driverRun = cluster.runDriver({
     operation: 'untilWritten',
     clients: 1,
     connections: 1,
@@ -150,11 +150,11 @@ async function measureRestartMs(cluster: StoreCluster): Promise<number> {
   });
   // Wait until the driver has started, so that its own start is not measured.
   await sleep(driverStartMs);
-  const startedMs = Date.now();
+  const startedAtMs = Date.now();
   cluster.start();
   // For this operation, the driver reports the timestamp of the write in `p50Ms`.
-  const { p50Ms } = await written;
-  return p50Ms - startedMs;
+  const { p50Ms } = await driverRun;
+  return p50Ms - startedAtMs;
 }
 
 /**
@@ -177,7 +177,7 @@ export function sizeRows(count: number): readonly Row[] {
     rounds: 1,
     measure: (cluster) => Promise.resolve({ value: cluster.residentBytes() / 2 ** 20 }),
   };
-  const snapshot: Row = {
+  const snapshotRow: Row = {
     name: `snapshot saved by etcdctl, ${countLabel} keys`,
     unit: 'ms',
     goal: 1,
@@ -190,11 +190,11 @@ export function sizeRows(count: number): readonly Row[] {
     rounds: 1,
     measure: (cluster) => basePutRow.measure(cluster, { seconds: longPutSeconds }),
   };
-  return [restartRow, memoryRow, snapshot, putRow];
+  return [restartRow, memoryRow, snapshotRow, putRow];
 }
 
 /** Waits until the cluster accepts a write: then it has recovered its data and elected a leader. */
-export async function untilWritable(cluster: StoreCluster): Promise<void> {
+export async function waitUntilWritable(cluster: StoreCluster): Promise<void> {
   const deadlineMs = performance.now() + 180_000;
   const probe = { operation: 'fill', clients: 1, connections: 1, warmUpSeconds: 0, seconds: 0 } as const;
   for (;;) {

@@ -19,7 +19,7 @@ export interface TraceBenchOptions {
 /** With fewer rounds, the confidence interval would be wider than the effect of tracing. */
 const roundsMin = 20;
 /** The number of unmeasured slices that warm up the JIT compiler and the caches. */
-const warmSlices = 6;
+const warmUpSlices = 6;
 const clientCount = 8;
 
 /**
@@ -27,10 +27,10 @@ const clientCount = 8;
  * the difference between both shows the noise of the measurement, and should be about 0.
  */
 const variants = [
-  { name: 'off', traceparent: () => traceparentOf('00') },
-  { name: 'off, again', traceparent: () => traceparentOf('00') },
+  { name: 'off', traceparent: () => randomTraceparent('00') },
+  { name: 'off, again', traceparent: () => randomTraceparent('00') },
   { name: 'default', traceparent: () => undefined },
-  { name: 'every trace', traceparent: () => traceparentOf('01') },
+  { name: 'every trace', traceparent: () => randomTraceparent('01') },
 ] as const;
 
 /**
@@ -74,14 +74,14 @@ export async function benchTrace(requestedOptions: TraceBenchOptions): Promise<v
   const main = join(options.root, 'dist/apiserver.mjs');
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-bench-trace-'));
   const cluster = await ApiCluster.create({ root: options.root, directory, main });
-  const stop = new AbortController();
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => stop.abort());
+  const abortController = new AbortController();
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => abortController.abort());
   try {
     await cluster.start();
     const measurements: Measurement[] = [];
     for (const row of rows)
-      if (!stop.signal.aborted)
-        measurements.push(...(await measureRow(cluster, row, { rounds: options.rounds, stop: stop.signal })));
+      if (!abortController.signal.aborted)
+        measurements.push(...(await measureRow(cluster, row, { rounds: options.rounds, stop: abortController.signal })));
     printReport(options, measurements);
   } finally {
     await cluster.stop();
@@ -97,7 +97,7 @@ async function measureRow(
   { rounds, stop }: { readonly rounds: number; readonly stop: AbortSignal },
 ): Promise<Measurement[]> {
   const allSamples: VariantSamples[] = variants.map((variant) => ({ ...variant, cpuUs: [], perSecond: [] }));
-  for (let warm = 0; warm < warmSlices; warm += 1)
+  for (let slice = 0; slice < warmUpSlices; slice += 1)
     for (const samples of allSamples)
       await measureSlice(cluster, { ...samples, cpuUs: [], perSecond: [] }, row);
   for (let round = 0; round < rounds && (round === 0 || !stop.aborted); round += 1) {
@@ -125,10 +125,10 @@ async function measureSlice(
 ): Promise<void> {
   const startedAtMs = performance.now();
   const startCpuMs = cluster.totalCpuMs();
-  let started = 0;
+  let startedCalls = 0;
   const runClient = async () => {
-    while (started < calls) {
-      started += 1;
+    while (startedCalls < calls) {
+      startedCalls += 1;
       const traceparent = samples.traceparent();
       await call(cluster, traceparent === undefined ? {} : { traceparent });
     }
@@ -139,7 +139,7 @@ async function measureSlice(
 }
 
 /** Creates a `traceparent` header: https://www.w3.org/TR/trace-context/ */
-function traceparentOf(flags: '00' | '01'): string {
+function randomTraceparent(flags: '00' | '01'): string {
   return `00-${randomBytes(16).toString('hex')}-${randomBytes(8).toString('hex')}-${flags}`;
 }
 
@@ -184,13 +184,13 @@ function printReport({ root, json }: TraceBenchOptions, figures: readonly Measur
     const { from, to } = morePercent;
     const rate = `${perSecond.toFixed(0).padStart(6)}/s`;
     const cpu = `${cpuUs.toFixed(0).padStart(6)} us of CPU time per call`;
-    const overhead = `${signed(morePercent.median).padStart(6)} % (95 %: ${signed(from)} to ${signed(to)})`;
+    const overhead = `${formatSigned(morePercent.median).padStart(6)} % (95 %: ${formatSigned(from)} to ${formatSigned(to)})`;
     return `${row.padEnd(18)} ${variant.padEnd(20)} ${rate} ${cpu}  ${overhead}`;
   });
   const headerLine = `${runInfo.machine}, commit ${runInfo.commit}, ${runInfo.rounds} rounds of one slice each by turns, ${clientCount} clients; % against off`;
   process.stdout.write(`${[headerLine, ...lines].join('\n')}\n`);
 }
 
-function signed(percent: number): string {
+function formatSigned(percent: number): string {
   return `${percent < 0 ? '' : '+'}${percent.toFixed(1)}`;
 }

@@ -39,7 +39,7 @@ export class BenchCluster {
   }
 
   /** Prepares connections of the wire protocol with the certificate of a component or of `admin`. */
-  async wire(name: string): Promise<{ readonly context: WireContext; readonly tls: TlsMaterial }> {
+  async loadWireCredentials(name: string): Promise<{ readonly context: WireContext; readonly tls: TlsMaterial }> {
     const world = createRealWorld({ host: 'bench' });
     const telemetry = silentTelemetry(world, 'bench', 'bench');
     const pkiDirectory = join(this.processes.dataDirectory, 'pki');
@@ -56,7 +56,7 @@ export class BenchCluster {
    * overhead.
    */
   async connect(): Promise<Client> {
-    const { context, tls } = await this.wire('admin');
+    const { context, tls } = await this.loadWireCredentials('admin');
     const { port } = this.processes;
     const addresses = apiserverPortOffsets.map((offset) => ({ host: '127.0.0.1', port: port + offset }));
     const transport = connectApiserver(context, { addresses, tls });

@@ -75,11 +75,11 @@ function cpuSecondsByKind(metrics: MetricsByComponent): { readonly cpuSeconds: R
 
 function formatPodResults(name: string, podTimes: PodTimes | undefined, metrics: MetricsByComponent): string[] {
   const { allReadyMs = 0, p50Ms = 0, p99Ms = 0 } = podTimes ?? {};
-  const used = Object.entries(cpuSecondsByKind(metrics).cpuSeconds).sort(([, a], [, b]) => b - a);
-  const total = used.reduce((sum, [, seconds]) => sum + seconds, 0);
+  const secondsByKind = Object.entries(cpuSecondsByKind(metrics).cpuSeconds).sort(([, a], [, b]) => b - a);
+  const total = secondsByKind.reduce((sum, [, seconds]) => sum + seconds, 0);
   return [
     `${name}: all ready after ${(allReadyMs / 1000).toFixed(1)} s; of each p50 ${p50Ms} ms, p99 ${p99Ms} ms`,
-    `  CPU seconds: ${total.toFixed(1)} (${used.map(([kind, seconds]) => `${kind} ${seconds}`).join(', ')})`,
+    `  CPU seconds: ${total.toFixed(1)} (${secondsByKind.map(([kind, seconds]) => `${kind} ${seconds}`).join(', ')})`,
   ];
 }
 
@@ -112,9 +112,9 @@ export async function measureComponents(cluster: BenchCluster, work: () => Promi
     pid === null ? [] : [{ name, kind, pid }],
   );
   const cpuSecondsBefore = new Map(runningComponents.map(({ name, pid }) => [name, readProcessMetrics(pid).cpuSeconds]));
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   await work();
-  const seconds = (performance.now() - startedMs) / 1000;
+  const seconds = (performance.now() - startedAtMs) / 1000;
   return new Map(
     runningComponents.map(({ name, kind, pid }) => {
       const metricsAfter = readProcessMetrics(pid);
@@ -149,7 +149,7 @@ function printMemoryReport(
       ' | ',
       ...cpuPercents.map((percent) => `${percent.toFixed(1)} %`.padStart(7)),
     ].join(' ');
-  const sum = (processes: readonly (ProcessMetrics | undefined)[]): ProcessMetrics => {
+  const sumMetrics = (processes: readonly (ProcessMetrics | undefined)[]): ProcessMetrics => {
     const totalOf = (key: keyof ProcessMetrics) =>
       processes.reduce((total, measured) => total + (measured?.[key] ?? 0), 0);
     const cpuSeconds = totalOf('cpuSeconds');
@@ -166,8 +166,8 @@ function printMemoryReport(
   const lines = rows.map((row) =>
     formatRow(row.name, row.idle, row.loaded, [row.idle.cpuPercent, row.loaded?.cpuPercent ?? 0]),
   );
-  const idleSum = sum(rows.map((row) => row.idle));
-  const loadedSum = sum(rows.map((row) => row.loaded));
+  const idleSum = sumMetrics(rows.map((row) => row.idle));
+  const loadedSum = sumMetrics(rows.map((row) => row.loaded));
   process.stdout.write(
     [
       `MiB: resident, with shared pages divided, own | the same after ${loadPodCount} pods came and went | CPU idle, then`,

@@ -8,7 +8,7 @@ import type { BenchCluster } from './bench-cluster.js';
 import { measurePodTimes } from './pod-times.js';
 import { readProcessMetrics } from './process-metrics.js';
 
-const singlePods = 11;
+const singlePodRounds = 11;
 const execRounds = 11;
 const deletionPollMs = 100;
 /** A pause after a pod is Ready, while its server finishes loading and controllers write statuses. */
@@ -52,9 +52,9 @@ export async function measurePodStarts(node: StartedNode, manyPods: number): Pro
     (await measurePodTimes(client, { name, pods: 1, hasProbe, image })).allReadyMs;
   await timeSinglePod('first', true); // Warms up the log writer and the page cache.
   const probedTimesMs: number[] = [];
-  const withoutProbe: number[] = [];
-  for (let index = 0; index < singlePods; index += 1) {
-    withoutProbe.push(await timeSinglePod(`plain-${index}`, false));
+  const unprobedTimesMs: number[] = [];
+  for (let index = 0; index < singlePodRounds; index += 1) {
+    unprobedTimesMs.push(await timeSinglePod(`plain-${index}`, false));
     await sleep(settleMs);
     probedTimesMs.push(await timeSinglePod(`one-${index}`, true));
     await sleep(settleMs);
@@ -67,7 +67,7 @@ export async function measurePodStarts(node: StartedNode, manyPods: number): Pro
   const cpuSecondsPerPod = ((await readNodeCpuSeconds(node)) - secondsBefore) / manyPods;
   const bytesPerPod = ((await readPodMemoryBytes(node)) - bytesBefore) / manyPods;
   const batchMetrics = { manyPods, manyReadyMs: batchTimes.allReadyMs, bytesPerPod, cpuSecondsPerPod };
-  return { oneReadyMs: median(probedTimesMs), oneStartedMs: median(withoutProbe), ...batchMetrics, execMs };
+  return { oneReadyMs: median(probedTimesMs), oneStartedMs: median(unprobedTimesMs), ...batchMetrics, execMs };
 }
 
 async function deleteDeployments(client: Client): Promise<void> {
@@ -82,9 +82,9 @@ async function measureExec(cluster: BenchCluster, client: Client): Promise<numbe
   const [pod] = (await client.for<Pod>(podKind).list({ namespace: 'default' })).items;
   const name = pod?.metadata.name ?? '';
   const timeOneCall = (...args: readonly string[]): number | undefined => {
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     const result = spawnSync('kubectl', ['--kubeconfig', cluster.processes.kubeconfig, ...args]);
-    return result.status === 0 ? performance.now() - startedMs : undefined;
+    return result.status === 0 ? performance.now() - startedAtMs : undefined;
   };
   const timeKubectl = (...args: readonly string[]) =>
     Array.from({ length: execRounds }, () => timeOneCall(...args)).flatMap((ms) => ms ?? []);
@@ -112,19 +112,19 @@ async function listNodeProcesses({ cluster, containerdFolder }: StartedNode) {
     rootPids.has(pid) || (pid > 1 && belongsToNode(processesByPid.get(pid)?.parentPid ?? 0));
   return {
     daemons: entries.filter(({ pid }) => daemons.has(pid)),
-    started: entries.filter(({ pid }) => belongsToNode(pid) && !daemons.has(pid)),
+    descendants: entries.filter(({ pid }) => belongsToNode(pid) && !daemons.has(pid)),
   };
 }
 
 async function readNodeCpuSeconds(node: StartedNode): Promise<number> {
-  const { daemons, started } = await listNodeProcesses(node);
-  return [...daemons, ...started].reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
+  const { daemons, descendants } = await listNodeProcesses(node);
+  return [...daemons, ...descendants].reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0);
 }
 
 /** The memory of everything that the kubelet and containerd have started. */
 async function readPodMemoryBytes(node: StartedNode): Promise<number> {
   let bytes = 0;
-  for (const { pid } of (await listNodeProcesses(node)).started) {
+  for (const { pid } of (await listNodeProcesses(node)).descendants) {
     try {
       bytes += readProcessMetrics(pid).proportionalBytes;
     } catch {

@@ -24,18 +24,18 @@ interface WorkloadOptions {
 
 /** Creates a Deployment and watches its pods until all are Ready. */
 export async function measurePodTimes(client: Client, workload: WorkloadOptions): Promise<PodTimes> {
-  const seenMs = new Map<string, number>();
+  const firstSeenAtMs = new Map<string, number>();
   const readyAtMs = new Map<string, number>();
-  const stopping = new AbortController();
+  const abortController = new AbortController();
   const pods = client.for<Pod>(podKind);
   const labelSelector = `${labelKey}=${workload.name}`;
   const { resourceVersion } = await pods.list({ namespace: 'default', labelSelector });
   const watchUntilReady = async () => {
     const options = { namespace: 'default', labelSelector, resourceVersion };
-    for await (const { object } of pods.watch(options, stopping.signal)) {
+    for await (const { object } of pods.watch(options, abortController.signal)) {
       const { uid = '' } = object.metadata;
       const nowMs = performance.now();
-      if (!seenMs.has(uid)) seenMs.set(uid, nowMs);
+      if (!firstSeenAtMs.has(uid)) firstSeenAtMs.set(uid, nowMs);
       const isReady = object.status?.conditions?.some(
         ({ type, status }) => type === 'Ready' && status === 'True',
       );
@@ -43,25 +43,25 @@ export async function measurePodTimes(client: Client, workload: WorkloadOptions)
       if (readyAtMs.size >= workload.pods) return;
     }
   };
-  const timer = setTimeout(() => stopping.abort(), timeoutMs);
+  const timer = setTimeout(() => abortController.abort(), timeoutMs);
   const allReady = watchUntilReady();
-  const startedMs = performance.now();
+  const startedAtMs = performance.now();
   try {
     await client.for<Deployment>(deploymentKind).create(buildDeployment(workload));
     await allReady;
   } finally {
     clearTimeout(timer);
-    stopping.abort();
+    abortController.abort();
   }
   const lastReadyAtMs = Math.max(...readyAtMs.values());
   const durationsMs = [...readyAtMs]
-    .map(([uid, atMs]) => atMs - (seenMs.get(uid) ?? atMs))
+    .map(([uid, atMs]) => atMs - (firstSeenAtMs.get(uid) ?? atMs))
     .sort((a, b) => a - b);
-  const quantile = (share: number) =>
-    Math.round(durationsMs[Math.min(durationsMs.length - 1, Math.floor(durationsMs.length * share))] ?? 0);
+  const quantile = (fraction: number) =>
+    Math.round(durationsMs[Math.min(durationsMs.length - 1, Math.floor(durationsMs.length * fraction))] ?? 0);
   return {
     pods: readyAtMs.size,
-    allReadyMs: Math.round(lastReadyAtMs - startedMs),
+    allReadyMs: Math.round(lastReadyAtMs - startedAtMs),
     p50Ms: quantile(0.5),
     p99Ms: quantile(0.99),
   };

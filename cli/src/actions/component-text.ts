@@ -28,7 +28,7 @@ const stateStyles: Readonly<Record<DisplayState, Style>> = {
   failed: 'red',
 };
 
-export function statusTable(terminal: Terminal, components: readonly ComponentStatus[]): string[] {
+export function formatStatusTable(terminal: Terminal, components: readonly ComponentStatus[]): string[] {
   const header = ['NAME', 'STATE', 'ROLE', 'PID', 'ADDRESS', 'RESTARTS', 'MEMORY'];
   const rows = components.map((component) => [
     component.name,

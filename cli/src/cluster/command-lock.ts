@@ -17,7 +17,7 @@ import { acquireSupervisorLock } from './supervisor-lock.js';
 const defaultWaitMs = 60_000;
 const pollMs = 200;
 
-type Host = Pick<CommandHost, 'world' | 'terminal' | 'wireContext'>;
+type Host = Pick<CommandHost, 'world' | 'terminal' | 'createWireContext'>;
 
 interface LockRequest {
   /** The cluster, or the data directory of a cluster of processes. */
@@ -50,7 +50,7 @@ export async function withCommandLock<T>(
 async function tryLock(host: Host, target: LockRequest['target'], holder: string): Promise<LockAttempt> {
   if (typeof target === 'string') return lockFolder(host, target, holder);
   if (target.cluster.containers !== true) return lockFolder(host, target.cluster.dataDirectory, holder);
-  return acquireSupervisorLock(host.wireContext('kubelab'), target, holder);
+  return acquireSupervisorLock(host.createWireContext('kubelab'), target, holder);
 }
 
 /** Prints no warning if the file system does not support locks, because `kubelab up` already did. */

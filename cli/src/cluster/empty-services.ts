@@ -5,7 +5,7 @@ import { kubectlArgsOf, countReadyEndpoints } from '@kubelab/history-service/dia
 const linesMax = 10;
 
 /** Returns `NAMESPACE/NAME` of each Service that has a selector but no ready endpoint. */
-export async function servicesWithoutEndpoints(
+export async function findEmptyServices(
   client: Client,
   services: readonly Service[],
   callContext?: CallContext,

@@ -37,25 +37,25 @@ export async function withHistory<T>(
   options: Pick<QueryOptions, 'timeoutMs' | 'busyTimeoutMs'> = {},
 ): Promise<T> {
   const knownCluster = await clusterOf(host, dataDirectory);
-  const spec = components(knownCluster.cluster).find(({ kind }) => kind === 'history');
-  if (spec === undefined) throw new NoHistoryError(noHistoryMessage(knownCluster));
-  return withQueries(host.wireContext('kubelab'), knownCluster, async (queries) => {
+  const historySpec = components(knownCluster.cluster).find(({ kind }) => kind === 'history');
+  if (historySpec === undefined) throw new NoHistoryError(noHistoryMessage(knownCluster));
+  return withQueries(host.createWireContext('kubelab'), knownCluster, async (queries) => {
     const request = async (method: string, head: unknown, deadlineMs: number): Promise<Uint8Array> => {
       const result = await queries.query(
-        spec,
+        historySpec,
         (client, { signal }) => client.request(method, { head, payload: noBytes }, { signal, deadlineMs }),
         { ...options, connectedTimeoutMs: deadlineMs },
       );
       if ('value' in result) return result.value.payload;
       const { error } = result;
       const failure =
-        error !== undefined && queries.getTarget(spec).client.connected
+        error !== undefined && queries.getTarget(historySpec).client.connected
           ? new UsageError(error.message)
           : new NoHistoryError(await explainNoResponse(host, knownCluster, result));
       throw Object.assign(failure, { cause: error });
     };
     const readyCheck = request('debug.ready', {}, responseDeadlineMs);
-    await (options.busyTimeoutMs === undefined ? readyCheck : withWaitNotice(host, spec.name, readyCheck));
+    await (options.busyTimeoutMs === undefined ? readyCheck : withWaitNotice(host, historySpec.name, readyCheck));
     return work({
       query: async (method, fields = {}, deadlineMs = responseDeadlineMs) => {
         // The round trip through JSON drops undefined fields.

@@ -25,16 +25,16 @@ const supervisorHeadStartMs = 200;
 /** Reports whether the supervisor or any component listens. */
 export async function isClusterListening(world: World, knownCluster: KnownCluster): Promise<boolean> {
   const { cluster, tls } = knownCluster;
-  const supervisor = isSupervisorRunning(world, knownCluster);
-  if (await Promise.race([supervisor, world.timers.sleep(supervisorHeadStartMs)])) return true;
+  const supervisorCheck = isSupervisorRunning(world, knownCluster);
+  if (await Promise.race([supervisorCheck, world.timers.sleep(supervisorHeadStartMs)])) return true;
   const abortController = new AbortController();
   setMaxListeners(0, abortController.signal);
   const isComponentListening = async ({ listen }: ComponentSpec) =>
     (await probeForFailure(world, listen, tls, { signal: abortController.signal })) === undefined;
-  const checks = [supervisor, ...components(cluster).map(isComponentListening)];
-  const whenAllAreDone = Promise.all(checks).then((results) => results.includes(true));
+  const checks = [supervisorCheck, ...components(cluster).map(isComponentListening)];
+  const finalResult = Promise.all(checks).then((results) => results.includes(true));
   // Resolves with true as soon as any check succeeds, and with false after all have failed.
-  return Promise.race(checks.map(async (check) => (await check) || whenAllAreDone)).finally(() =>
+  return Promise.race(checks.map(async (check) => (await check) || finalResult)).finally(() =>
     abortController.abort(),
   );
 }

@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import type { CommandHost } from '../host/command-host.js';
-import { numberWithin, wholeNumber } from '../host/option-values.js';
+import { numberWithin, parseWholeNumber } from '../host/option-values.js';
 
 const byHandExamples = (...lines: readonly string[]) =>
   examples(...lines.map((line) => `kubelab --name hand by-hand ${line}`));
@@ -19,7 +19,7 @@ export const addByHandCommand: AddCommand = (program, host, getDataDirectory, wi
     .option(
       '--port <port>',
       "first port of the cluster's port range (default: one that no other named cluster uses)",
-      wholeNumber,
+      parseWholeNumber,
     )
     .addHelpText('after', byHandExamples('certificates --port 10443'))
     .action(async ({ port }: { port?: number }) => {

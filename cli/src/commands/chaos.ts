@@ -6,7 +6,7 @@ import type { EngineOptions } from '../features/faults/engine.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { withEngineOptions } from '../flags/engine-options.js';
 import { examples, outputOption } from '../flags/help.js';
-import { wholeNumber } from '../host/option-values.js';
+import { parseWholeNumber } from '../host/option-values.js';
 
 type OutputOptions = { readonly output: 'table' | 'json' };
 type InjectOptions = FaultOptions & EngineOptions & OutputOptions & { readonly reason?: string };
@@ -70,7 +70,7 @@ function addInjectCommand(command: Command, host: ActionHost, getDataDirectory: 
     .option('--duration <time>', 'heal the fault after this time, such as 500ms, 30s or 5m');
   for (const [flags, help, valueType] of faultSyntaxes.flatMap(({ options = [] }) => options)) {
     if (valueType === undefined) injectCommand.option(flags, help);
-    else injectCommand.option<unknown>(flags, help, valueType === 'list' ? parseCommaList : wholeNumber);
+    else injectCommand.option<unknown>(flags, help, valueType === 'list' ? parseCommaList : parseWholeNumber);
   }
   injectCommand.option('--reason <text>', 'note to store with the fault');
   withEngineOptions(injectCommand)

@@ -2,7 +2,7 @@ import { Option } from 'commander';
 import { type FaultKind, faultKinds } from '../features/check/plan.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
-import { choice, duration, wholeNumber } from '../host/option-values.js';
+import { choice, duration, parseWholeNumber } from '../host/option-values.js';
 
 interface CheckCommandOptions {
   readonly duration: number;
@@ -35,11 +35,11 @@ export const addCheckCommand: AddCommand = (program, host, getDataDirectory, wit
         .argParser(parseFaultKinds)
         .default([...faultKinds], 'all'),
     )
-    .option('--clients <n>', 'number of concurrent clients that send requests to etcd', wholeNumber, 6)
+    .option('--clients <n>', 'number of concurrent clients that send requests to etcd', parseWholeNumber, 6)
     .option(
       '--seed <n>',
       'random seed for faults and operations (default: a new seed, which is printed)',
-      wholeNumber,
+      parseWholeNumber,
     )
     .option(
       '--picture <file>',

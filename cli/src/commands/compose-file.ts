@@ -4,7 +4,7 @@ import { defaultNodePorts, type PortRange, parsePortRange, rangeText } from '@ku
 import type { TopologyChoices } from '../features/reconfigure/compose-file-topology.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
-import { collectValues, wholeNumber } from '../host/option-values.js';
+import { collectValues, parseWholeNumber } from '../host/option-values.js';
 
 /** The ports that an apiserver allows as NodePorts. */
 const allNodePorts: PortRange = { first: 30_000, last: 32_767 };
@@ -18,11 +18,11 @@ export const addComposeFileCommand: AddCommand = (program, host) => {
     .command('compose-file')
     .description('generate a Compose file with a different set of nodes, etcd members and components')
     .argument('[file]', 'file to write, next to docker-compose.yml (default: standard output)')
-    .option('--nodes <n>', `number of nodes, 1 to ${nodesMax} (default: ${defaultNodes})`, wholeNumber)
+    .option('--nodes <n>', `number of nodes, 1 to ${nodesMax} (default: ${defaultNodes})`, parseWholeNumber)
     .option(
       '--members <n>',
       `number of etcd members, 1 to ${membersMax} (default: ${defaultMembers})`,
-      wholeNumber,
+      parseWholeNumber,
     )
     .option('--without <kind>', 'omit a component, such as scheduler; can be repeated', collectValues)
     .option('--config <file>', 'a YAML file that describes the components (docs/tasks/resizing.md)')

@@ -1,6 +1,6 @@
 import type { DashboardOptions } from '../actions/access/dashboard.js';
 import type { AddCommand } from '../flags/add-command.js';
-import { wholeNumber } from '../host/option-values.js';
+import { parseWholeNumber } from '../host/option-values.js';
 
 export const addDashboardCommand: AddCommand = (program, host, getDataDirectory) => {
   program
@@ -11,7 +11,7 @@ export const addDashboardCommand: AddCommand = (program, host, getDataDirectory)
     .option(
       '--port <port>',
       "HTTPS port of the remote cluster's dashboard; HTTP uses this port + 1",
-      wholeNumber,
+      parseWholeNumber,
     )
     .action(async (options: DashboardOptions) => {
       const { printDashboardLink } = await import('../actions/access/dashboard.js');

@@ -3,7 +3,7 @@ import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { versionOption } from '../flags/version-option.js';
 
-const variables = `
+const environmentHelp = `
 Environment variables, read when the test suite runs:
   KUBELAB_ENVTEST_CONTROLLERS  none (default), all, or names: garbage-collector,namespace
   KUBELAB_ENVTEST_NODES        number of simulated nodes; if set, all controllers run by default
@@ -20,7 +20,7 @@ export const addEnvtestCommand: AddCommand = (program, host) => {
       'write the executables to this directory (default: under ~/.cache/kubelab/envtest)',
     )
     .addOption(versionOption())
-    .addHelpText('after', variables)
+    .addHelpText('after', environmentHelp)
     .addHelpText(
       'after',
       examples(

@@ -18,7 +18,7 @@ function overviewSections(isWrapper: boolean): Section[] {
     ['up', 'start the cluster'],
     ['down', 'stop the cluster and keep its state'],
   ];
-  const [testApp, testFile] = isWrapper
+  const [testAppUsage, testFileUsage] = isWrapper
     ? ['scenario run --app PATH', 'scenario run FILE']
     : ['test --app PATH', 'test --scenario FILE'];
   return [
@@ -45,8 +45,8 @@ function overviewSections(isWrapper: boolean): Section[] {
     {
       title: 'Test an application',
       rows: [
-        [testApp, 'test the failover of your manifests or Helm chart'],
-        [testFile, 'test with your own client, faults and limits'],
+        [testAppUsage, 'test the failover of your manifests or Helm chart'],
+        [testFileUsage, 'test with your own client, faults and limits'],
       ],
     },
   ];
@@ -57,7 +57,7 @@ function overviewSections(isWrapper: boolean): Section[] {
  * because later commands would inherit the overview.
  */
 export function addHelpCommand(program: Command, host: CommandHost, allCommands: readonly Section[]): void {
-  const show = (sections: readonly Section[]): Command =>
+  const setHelpSections = (sections: readonly Section[]): Command =>
     program.configureHelp({
       ...program.configureHelp(),
       formatHelp: (_, help) => formatHelp(program, help, sections),
@@ -69,13 +69,13 @@ export function addHelpCommand(program: Command, host: CommandHost, allCommands:
     .option('--all', 'list all commands')
     .addHelpText('after', examples('kubelab help --all', 'kubelab help chaos inject'))
     .action((commandPath: string[], options: { all?: boolean }) => {
-      if (options.all) show(allCommands);
-      commandPath.reduce(subcommand, program).outputHelp();
+      if (options.all) setHelpSections(allCommands);
+      commandPath.reduce(findSubcommand, program).outputHelp();
     });
-  show(overviewSections(host.env.KUBELAB_SHARED_DIRECTORY !== undefined));
+  setHelpSections(overviewSections(host.env.KUBELAB_SHARED_DIRECTORY !== undefined));
 }
 
-function subcommand(parent: Command, name: string): Command {
+function findSubcommand(parent: Command, name: string): Command {
   const found = parent.commands.find((command) => [command.name(), ...command.aliases()].includes(name));
   return found ?? parent.error(`error: unknown command '${name}'`);
 }

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
-import { withImageList } from './images.js';
+import { configureImageList } from './images.js';
 
 export const addImageCommand: AddCommand = (program, host, getDataDirectory) => {
   const image = program.command('image').description('load, pull, list and remove images');
@@ -38,7 +38,7 @@ export const addImageCommand: AddCommand = (program, host, getDataDirectory) => 
       const { removeImages } = await import('../actions/images/images.js');
       await removeImages(host, getDataDirectory(), names);
     });
-  withImageList(
+  configureImageList(
     image.command('ls').description('list the images on this machine and any pulls in progress'),
     host,
     getDataDirectory,

@@ -3,7 +3,7 @@ import type { ActionHost } from '../actions/action-host.js';
 import type { LogsOptions } from '../actions/logs/logs.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
-import { wholeNumber } from '../host/option-values.js';
+import { parseWholeNumber } from '../host/option-values.js';
 
 export const addLogsCommand: AddCommand<ActionHost> = (program, host, getDataDirectory) => {
   program
@@ -30,7 +30,7 @@ export const addLogsCommand: AddCommand<ActionHost> = (program, host, getDataDir
     .option(
       '--tail <n>',
       'only the last n lines (default: all; 100 with --follow and without --since)',
-      wholeNumber,
+      parseWholeNumber,
     )
     .option('-f, --follow', 'print new lines until Ctrl-C')
     .addOption(

@@ -1,5 +1,5 @@
 import type { AddCommand } from '../flags/add-command.js';
-import { scenarioCommands } from './scenario.js';
+import { defineScenarioCommand } from './scenario.js';
 
 /**
  * Registers `kubelab scenario` for the Node.js CLI, with support for failover tests. This is separate from
@@ -7,7 +7,7 @@ import { scenarioCommands } from './scenario.js';
  * tests need.
  */
 export const addScenarioCommand: AddCommand = (program, host, getDataDirectory, withExitCode) => {
-  const addCommand = scenarioCommands(async (options) => {
+  const addCommand = defineScenarioCommand(async (options) => {
     const { runScenarioOrTest } = await import('../actions/failover/in-running-cluster.js');
     return runScenarioOrTest(host, getDataDirectory(), options);
   });

@@ -14,15 +14,15 @@ type RunOptions = Omit<ScenarioOptions, 'scenario'> & { readonly scenario?: stri
  * Returns the function that registers `kubelab scenario`. If given, `runWithTests` implements `scenario run`
  * with support for failover tests. The in-browser simulator omits it.
  */
-export const scenarioCommands =
+export const defineScenarioCommand =
   (runWithTests?: (options: RunOptions) => Promise<number>): AddCommand<ActionHost> =>
   (program, host, getDataDirectory, withExitCode) => {
-    const scenario = program
+    const scenarioCommand = program
       .command('scenario')
       .description(
         `run ${runWithTests ? 'a failover test, ' : ''}a lab or your own fault scenario in the running cluster`,
       );
-    const runCommand: Command = withEngineOptions(scenario.command('run'))
+    const runCommand: Command = withEngineOptions(scenarioCommand.command('run'))
       .description('run a lab or a scenario file; exits with 1 if an expectation is not met')
       .argument(
         runWithTests === undefined ? '<file-or-lab>' : '[file-or-lab]',
@@ -56,7 +56,7 @@ export const scenarioCommands =
         },
       );
     if (runWithTests !== undefined) addFailoverOptions(runCommand);
-    withEngineOptions(scenario.command('list'))
+    withEngineOptions(scenarioCommand.command('list'))
       .description('list the labs, which are the built-in scenarios in examples/labs')
       .addOption(outputOption('text'))
       .action(async (options: EngineOptions & { output: 'text' | 'json' }) => {

@@ -5,7 +5,7 @@ import { parsePlan } from '../features/shake/plan-text.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { addClusterFlags } from '../flags/cluster-options.js';
 import { examples, outputOption } from '../flags/help.js';
-import { duration, numberWithin, collectValues, wholeNumber } from '../host/option-values.js';
+import { duration, numberWithin, collectValues, parseWholeNumber } from '../host/option-values.js';
 
 const jobsMax = 32;
 /**
@@ -43,7 +43,7 @@ export const addShakeCommand: AddCommand = (program, host, _getDataDirectory, wi
     .option('--kinds <list>', `run only these kinds of fault plans, from ${planKinds.join(',')}`, parsePlanKinds)
     .option('--plan <plan>', 'run only this fault plan, named as in the report; can be repeated', collectPlan)
     .option('--steps <list>', 'run only these steps of the scenario, such as 1,3', (text: string) =>
-      text.split(',').map(wholeNumber),
+      text.split(',').map(parseWholeNumber),
     )
     .option('--no-shrink', 'do not try to reproduce findings with fewer steps')
     .option(
@@ -83,9 +83,9 @@ export const addShakeCommand: AddCommand = (program, host, _getDataDirectory, wi
         "kubelab shake --budget 2m --junit shake.xml scenario.yaml -- ./operator --kubeconfig '{kubeconfig}'",
       ),
     )
-    .action(async (scenario: string, operatorCommand: string[], flags: ShakeFlags) => {
+    .action(async (scenarioFile: string, operatorCommand: string[], flags: ShakeFlags) => {
       const { shake } = await import('../actions/shake/shake.js');
-      await withExitCode(shake(host, { scenario, operatorCommand, flags, reproduceFlags }));
+      await withExitCode(shake(host, { scenarioFile, operatorCommand, flags, reproduceFlags }));
     });
 };
 

@@ -10,7 +10,7 @@ import { addFailoverOptions, appFlags, requireAppOrScenario } from '../flags/fai
 import { examples } from '../flags/help.js';
 
 /** Flags that are valid only for a failover test (--scenario or --app). */
-const scenarioFlags = [
+const failoverFlags = [
   ...appFlags,
   'scenario',
   'strict',
@@ -24,7 +24,7 @@ const scenarioFlags = [
 const sharedFlags = ['manifests', 'keep', 'directory', 'port', 'kubernetesVersion'];
 
 export const addTestCommand: AddCommand = (program, host, _getDataDirectory, withExitCode) => {
-  const test = program
+  const testCommand = program
     .command('test')
     .description(
       "test your application's failover in a temporary cluster (--app or --scenario), or run a command against a lightweight cluster and return its exit code",
@@ -45,7 +45,7 @@ export const addTestCommand: AddCommand = (program, host, _getDataDirectory, wit
         proxyModes,
       ),
     );
-  addClusterFlags(addFailoverOptions(test))
+  addClusterFlags(addFailoverOptions(testCommand))
     .option(
       '--try-fixes',
       'after a failed failover test, apply the suggested patches in the temporary cluster and rerun the failed rows',
@@ -74,8 +74,8 @@ export const addTestCommand: AddCommand = (program, host, _getDataDirectory, wit
           2,
         );
       const isFailoverTest = (flags.scenario ?? flags.app) !== undefined;
-      requireAppOrScenario(test, flags.scenario);
-      requireCompatibleArguments(test, isFailoverTest);
+      requireAppOrScenario(testCommand, flags.scenario);
+      requireCompatibleArguments(testCommand, isFailoverTest);
       if (isFailoverTest) {
         const { testInNewCluster } = await import('../actions/failover/in-new-cluster.js');
         return withExitCode(testInNewCluster(host, flags));
@@ -85,14 +85,14 @@ export const addTestCommand: AddCommand = (program, host, _getDataDirectory, wit
     });
 };
 
-function requireCompatibleArguments(test: Command, isFailoverTest: boolean): void {
-  if (!isFailoverTest && test.args.length === 0) test.error("error: missing required argument 'command'");
-  const modeFlag = test.getOptionValue('app') === undefined ? '--scenario' : '--app';
-  if (isFailoverTest && test.args.length > 0) throw new UsageError(`specify either ${modeFlag} or a command`, 2);
-  for (const option of test.options) {
+function requireCompatibleArguments(testCommand: Command, isFailoverTest: boolean): void {
+  if (!isFailoverTest && testCommand.args.length === 0) testCommand.error("error: missing required argument 'command'");
+  const modeFlag = testCommand.getOptionValue('app') === undefined ? '--scenario' : '--app';
+  if (isFailoverTest && testCommand.args.length > 0) throw new UsageError(`specify either ${modeFlag} or a command`, 2);
+  for (const option of testCommand.options) {
     const name = option.attributeName();
-    const isApplicable = sharedFlags.includes(name) || scenarioFlags.includes(name) === isFailoverTest;
-    if (isApplicable || test.getOptionValueSource(name) !== 'cli') continue;
+    const isApplicable = sharedFlags.includes(name) || failoverFlags.includes(name) === isFailoverTest;
+    if (isApplicable || testCommand.getOptionValueSource(name) !== 'cli') continue;
     const reason = isFailoverTest
       ? `does not apply to ${modeFlag}; describe the cluster in the scenario file`
       : 'needs --scenario or --app';

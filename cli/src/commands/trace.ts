@@ -4,7 +4,7 @@ import type { ActionHost } from '../actions/action-host.js';
 import { resolveNamespace, resolveObjectNamespace } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
-import { duration, wholeNumber } from '../host/option-values.js';
+import { duration, parseWholeNumber } from '../host/option-values.js';
 
 interface TraceOptions {
   readonly follow: boolean;
@@ -45,7 +45,7 @@ export const addTraceCommand: AddCommand<ActionHost> = (program, host, getDataDi
     .option('--to <component>', 'only messages to this component')
     .option('--kind <text>', 'only messages whose kind contains the text: AppendEntries, store.txn, MODIFIED')
     .option('--about <object>', 'only messages about this object, given as KIND/NAME')
-    .option('--limit <n>', 'show the latest n messages; with --follow, exit after n', wholeNumber)
+    .option('--limit <n>', 'show the latest n messages; with --follow, exit after n', parseWholeNumber)
     .option('-n, --namespace <name>', "namespace of the object (default: kubectl's current namespace)")
     .option(
       '--all',
@@ -96,7 +96,7 @@ const addApplyCommand: AddCommand<ActionHost> = (command, host, getDataDirectory
     .command('apply')
     .description('apply manifests, wait until the objects are ready, and show what each component did')
     .requiredOption('-f, --filename <file>', 'manifest file; - reads standard input')
-    .option('--timeout <seconds>', 'how long to wait', wholeNumber, 60)
+    .option('--timeout <seconds>', 'how long to wait', parseWholeNumber, 60)
     .option(
       '-n, --namespace <name>',
       "namespace for objects that specify none (default: kubectl's current namespace)",
@@ -148,12 +148,12 @@ const addRecordingCommands: AddCommand = (command, host, getDataDirectory, withE
     .command('replay')
     .description('print the messages in a recording; without a filter, also print state changes')
     .argument('<file>', "a file from 'trace record' or 'npm run sim -- --seed N --record FILE'")
-    .option('--speed <factor>', '2x is twice the original speed; max prints without pauses', speed, 1)
+    .option('--speed <factor>', '2x is twice the original speed; max prints without pauses', parseSpeed, 1)
     .option('--from <component>', 'only messages from this component (a name or a kind)')
     .option('--to <component>', 'only messages to this component')
     .option('--kind <text>', 'only messages whose kind contains the text')
     .option('--all', 'include routine messages (leases, heartbeats, health checks)', false)
-    .option('--limit <n>', 'exit after n messages', wholeNumber)
+    .option('--limit <n>', 'exit after n messages', parseWholeNumber)
     .addOption(outputOption('text'))
     .addHelpText(
       'after',
@@ -177,7 +177,7 @@ function requireRealCluster({ simulatedCluster }: ActionHost): void {
     );
 }
 
-function speed(text: string): number {
+function parseSpeed(text: string): number {
   if (text === 'max') return Number.POSITIVE_INFINITY;
   const factor = Number(/^(\d+(?:\.\d+)?)x?$/.exec(text)?.[1] ?? 0);
   if (factor <= 0) throw new InvalidArgumentError('expected a factor such as 2x or 0.5x, or max.');

@@ -16,7 +16,7 @@ import { examples } from '../flags/help.js';
 import { addTuningOptions } from '../flags/tuning-options.js';
 import { versionOption } from '../flags/version-option.js';
 import type { CommandHost } from '../host/command-host.js';
-import { wholeNumber } from '../host/option-values.js';
+import { parseWholeNumber } from '../host/option-values.js';
 
 const defaultsNote =
   '\nThe defaults apply to a new cluster. An existing cluster keeps the settings from its last start.';
@@ -38,7 +38,7 @@ export function addUpCommand(
     .option(
       '--nodes <n>',
       `number of nodes; each has a kubelet and a kube-proxy (default: ${defaultNodes})`,
-      wholeNumber,
+      parseWholeNumber,
     )
     .option('--config <file>', 'a YAML file that describes the whole cluster (docs/tasks/resizing.md)')
     .option(
@@ -46,7 +46,7 @@ export function addUpCommand(
       `omit a component (${optionalKinds.join(', ')}) until you run 'kubelab add KIND'; can be repeated`,
       (text: string, earlierKinds: readonly string[] = []) => [...earlierKinds, ...text.split(',')],
     )
-    .option('--hollow-nodes <n>', 'number of extra simulated nodes, whose pods run no processes', wholeNumber)
+    .option('--hollow-nodes <n>', 'number of extra simulated nodes, whose pods run no processes', parseWholeNumber)
     .addOption(
       new Option(
         '--runtime <name>',
@@ -75,7 +75,7 @@ export function addUpCommand(
         'how Service traffic reaches pods: through the kube-proxy process (the default), or through nftables rules, which requires --runtime namespace',
       ).choices(proxyModes),
     )
-    .option('--port <port>', 'API port; all other ports are derived from it', wholeNumber)
+    .option('--port <port>', 'API port; all other ports are derived from it', parseWholeNumber)
     .option(
       '--advertise-address <ip>',
       "also serve the API and DNS on this host address, for 'kubelab join-command' (default: none)",
@@ -96,7 +96,7 @@ export function addUpCommand(
       "add a context to your own kubeconfig and select it; 'kubelab down' removes it",
       false,
     )
-    .option('--until-exit-of <pid>', 'stop the cluster when the process with this PID exits', wholeNumber)
+    .option('--until-exit-of <pid>', 'stop the cluster when the process with this PID exits', parseWholeNumber)
     .option('--detach', 'return when the cluster is ready and leave it running in the background', false)
     .addOption(new Option('--prepared').hideHelp())
     .addOption(new Option('--placement <placement>').choices(placements).hideHelp())
@@ -123,7 +123,7 @@ async function runUp(host: CommandHost, dataDirectory: string, command: Command)
     throw new UsageError(
       "this cluster runs in Docker: start it with 'docker compose up -d'. To change its components, see 'kubelab add --help' and 'kubelab compose-file --help'",
     );
-  const startedMs = host.world.clock.monotonicMs();
+  const startedAtMs = host.world.clock.monotonicMs();
   const [{ clusterOf }, { up, upDetached }, { readConfigInto }] = await Promise.all([
     import('../features/lifecycle/up-options.js'),
     import('../actions/lifecycle/up.js'),
@@ -131,9 +131,9 @@ async function runUp(host: CommandHost, dataDirectory: string, command: Command)
   ]);
   const { config } = command.opts<UpFlags>();
   const parsedConfig = config === undefined ? undefined : await readConfigInto(host, command, config);
-  const unavailable: string[] = [];
-  const options = { ...command.opts<UpFlags>(), parsedConfig, startedMs, unavailable };
-  const cluster = await clusterOf(host, dataDirectory, options, (feature) => unavailable.push(feature));
+  const unavailableFeatures: string[] = [];
+  const options = { ...command.opts<UpFlags>(), parsedConfig, startedAtMs, unavailableFeatures };
+  const cluster = await clusterOf(host, dataDirectory, options, (feature) => unavailableFeatures.push(feature));
   if (options.detach) await upDetached(host, cluster, options);
   else await (await up(host, cluster, options)).done;
   return !options.detach;

@@ -4,7 +4,7 @@ import type { EngineOptions } from '../features/faults/engine.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { withEngineOptions } from '../flags/engine-options.js';
 import { examples, outputOption } from '../flags/help.js';
-import { wholeNumber } from '../host/option-values.js';
+import { parseWholeNumber } from '../host/option-values.js';
 
 interface VerdictFlags extends EngineOptions {
   readonly follow: boolean;
@@ -21,7 +21,7 @@ export const addVerdictCommand: AddCommand<ActionHost> = (program, host, getData
     )
     .argument('[action]', 'start or stop the background checks (default: print the results so far)', parseAction)
     .option('-f, --follow', 'print new results until a guarantee is violated', false)
-    .option('--clients <n>', 'number of test clients, in addition to one client per etcd member', wholeNumber)
+    .option('--clients <n>', 'number of test clients, in addition to one client per etcd member', parseWholeNumber)
     .option(
       '--picture <file>',
       'HTML file for the diagram of a violation, if one is found',

@@ -2,7 +2,7 @@ import { parsePeriodMs } from '@kubelab/world/duration';
 import { InvalidArgumentError } from 'commander';
 
 /** Parsers for option values. They throw commander's error, which names the option. */
-export function wholeNumber(text: string): number {
+export function parseWholeNumber(text: string): number {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError('expected a whole number.');
   return Number(text);
 }
@@ -15,7 +15,7 @@ export function numberWithin({ min, max }: { readonly min: number; readonly max:
   };
 }
 
-export function trueOrFalse(text: string): boolean {
+export function parseBoolean(text: string): boolean {
   if (text !== 'true' && text !== 'false') throw new InvalidArgumentError('expected true or false.');
   return text === 'true';
 }

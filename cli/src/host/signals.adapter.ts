@@ -66,7 +66,7 @@ export async function withInterruptSignal<T>(work: (signal: AbortSignal) => Prom
 }
 
 /** Runs short `work` that must not stop halfway. A signal takes effect afterwards. */
-export async function uninterrupted<T>(work: () => Promise<T>): Promise<T> {
+export async function deferSignals<T>(work: () => Promise<T>): Promise<T> {
   let deferredSignal: NodeJS.Signals | undefined;
   const unregister = onInterrupt((signal) => {
     deferredSignal = signal;

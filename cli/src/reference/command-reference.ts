@@ -5,7 +5,7 @@ import { renderCommandsPage } from './commands-page.js';
 
 /** Returns the text of docs/reference/commands.md, which is the same on every machine. */
 export function commandReference(): string {
-  return renderCommandsPage(createProgram(createStubHost(), unused).program);
+  return renderCommandsPage(createProgram(createStubHost(), throwIfCalled).program);
 }
 
 /**
@@ -16,9 +16,9 @@ function createStubHost(): CommandHost {
   return {
     world: createSimulation({ seed: 1 }).world('kubelab'),
     terminal: {
-      print: unused,
-      write: unused,
-      progress: unused,
+      print: throwIfCalled,
+      write: throwIfCalled,
+      progress: throwIfCalled,
       colour: false,
     },
     node: 'node',
@@ -30,17 +30,17 @@ function createStubHost(): CommandHost {
     pid: 1,
     platform: 'linux',
     uid: undefined,
-    resolvePath: unused,
+    resolvePath: throwIfCalled,
     env: {},
     childEnv: {},
-    wireContext: unused,
-    onInterrupt: unused,
-    readStdin: unused,
-    readLine: unused,
-    runForeground: unused,
+    createWireContext: throwIfCalled,
+    onInterrupt: throwIfCalled,
+    readStdin: throwIfCalled,
+    readLine: throwIfCalled,
+    runForeground: throwIfCalled,
   };
 }
 
-function unused(): never {
+function throwIfCalled(): never {
   throw new Error('expected no command to run while the reference is written');
 }

@@ -24,7 +24,7 @@ type FlagTables = Map<string, readonly string[][]>;
  */
 export function renderCommandsPage(program: Command): string {
   const help = program.createHelp();
-  const commandLinks = subcommands(help, program).map(
+  const commandLinks = subcommandsOf(help, program).map(
     (command) => `[\`${command.name()}\`](#kubelab-${command.name()})`,
   );
   const tables: FlagTables = new Map();
@@ -32,14 +32,14 @@ export function renderCommandsPage(program: Command): string {
     introduction,
     commandLinks.join(',\n'),
     '## Global flags',
-    ...table(['flag', 'meaning'], flagRows(help, program)),
-    ...subcommands(help, program).flatMap((command) => section(help, command, [program.name()], tables)),
+    ...renderTable(['flag', 'meaning'], flagRows(help, program)),
+    ...subcommandsOf(help, program).flatMap((command) => renderSection(help, command, [program.name()], tables)),
   ];
   return `${blocks.join('\n\n')}\n`;
 }
 
 /** Returns the Markdown blocks of a command, followed by those of its subcommands. */
-function section(help: Help, command: Command, parents: readonly string[], tables: FlagTables): string[] {
+function renderSection(help: Help, command: Command, parents: readonly string[], tables: FlagTables): string[] {
   const path = [...parents, command.name()];
   const argumentRows = help
     .visibleArguments(command)
@@ -50,9 +50,9 @@ function section(help: Help, command: Command, parents: readonly string[], table
     `${'#'.repeat(path.length)} ${path.join(' ')}`,
     `${toMarkdown(description.charAt(0).toUpperCase() + description.slice(1))}.`,
     codeBlock([help.commandUsage(command), notes].join('\n\n').trimEnd()),
-    ...table(['argument', 'meaning'], argumentRows),
+    ...renderTable(['argument', 'meaning'], argumentRows),
     ...flagBlocks(path.join(' '), flagRows(help, command), tables),
-    ...subcommands(help, command).flatMap((subcommand) => section(help, subcommand, path, tables)),
+    ...subcommandsOf(help, command).flatMap((subcommand) => renderSection(help, subcommand, path, tables)),
   ];
 }
 
@@ -61,17 +61,17 @@ function flagBlocks(command: string, rows: readonly string[][], tables: FlagTabl
   const references: string[] = [];
   let remainingRows = rows;
   for (const [earlierCommand, earlierRows] of tables) {
-    const shared = remainingRows.filter((row) => earlierRows.some((other) => other.join() === row.join()));
-    if (shared.length < sharedFlagsMin) continue;
-    remainingRows = remainingRows.filter((row) => !shared.includes(row));
+    const sharedRows = remainingRows.filter((row) => earlierRows.some((other) => other.join() === row.join()));
+    if (sharedRows.length < sharedFlagsMin) continue;
+    remainingRows = remainingRows.filter((row) => !sharedRows.includes(row));
     const link = `[\`${earlierCommand}\`](#${earlierCommand.replaceAll(' ', '-')})`;
-    references.push(`These flags work as for ${link}: ${shared.map(([flag]) => flag).join(', ')}.`);
+    references.push(`These flags work as for ${link}: ${sharedRows.map(([flag]) => flag).join(', ')}.`);
   }
   tables.set(command, remainingRows);
-  return [...table(['flag', 'meaning'], remainingRows), ...references];
+  return [...renderTable(['flag', 'meaning'], remainingRows), ...references];
 }
 
-function subcommands(help: Help, command: Command): Command[] {
+function subcommandsOf(help: Help, command: Command): Command[] {
   // Omits the `help` subcommand that commander adds automatically.
   return help.visibleCommands(command).filter((subcommand) => command.commands.includes(subcommand));
 }
@@ -98,7 +98,7 @@ function textAfterHelp(command: Command): string {
 }
 
 /** Returns one block, or none if there are no rows. */
-function table(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
+function renderTable(headings: readonly string[], rows: readonly (readonly string[])[]): string[] {
   if (rows.length === 0) return [];
   const formatRow = (cells: readonly string[]) =>
     `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replace(/\s*\n\s*/g, ' ')).join(' | ')} |`;

@@ -48,7 +48,7 @@ export class Application {
       body: { apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.name } },
     });
     for (const object of objects) await this.#create(object);
-    await this.untilReady();
+    await this.waitUntilReady();
     await this.#startClient();
   }
 
@@ -58,13 +58,13 @@ export class Application {
    */
   async #startClient(): Promise<void> {
     const { spec } = (await this.#api.callOrThrow('GET', `/api/v1/namespaces/${this.name}/services/web`)) as Service;
-    const settings = { url: `http://${spec?.clusterIP}/`, rate: 10, timeoutMs: 2_000, keepAlive: false };
+    const probeSettings = { url: `http://${spec?.clusterIP}/`, rate: 10, timeoutMs: 2_000, keepAlive: false };
     const name = 'client';
     const container = {
       name,
       image: 'kubelab/node',
       imagePullPolicy: 'IfNotPresent',
-      args: ['--import=/client/ports.mjs', '/client/probe.mjs', JSON.stringify(settings)],
+      args: ['--import=/client/ports.mjs', '/client/probe.mjs', JSON.stringify(probeSettings)],
       volumeMounts: [{ name, mountPath: '/client' }],
     };
     await this.#create({
@@ -108,7 +108,7 @@ export class Application {
     return (list as { items: Pod[] }).items;
   }
 
-  async victims(): Promise<[Pod, ...Pod[]]> {
+  async podsOnVictimNode(): Promise<[Pod, ...Pod[]]> {
     const [first, ...others] = (await this.listPods()).filter(
       ({ spec }) => spec?.nodeName === this.#side.victimNode,
     );
@@ -117,7 +117,7 @@ export class Application {
   }
 
   /** Waits until all replicas are ready, and the `replacedPods` pods are gone. */
-  async untilReady(replacedPods: readonly Pod[] = []): Promise<void> {
+  async waitUntilReady(replacedPods: readonly Pod[] = []): Promise<void> {
     const { spec } = (await this.#api.callOrThrow('GET', this.#deploymentPath)) as Deployment;
     const isNew = (pod: Pod) => replacedPods.every(({ metadata }) => metadata.uid !== pod.metadata.uid);
     const isComplete = (pods: Pod[]) =>
@@ -130,12 +130,12 @@ export class Application {
     const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date().toISOString() };
     const body = { spec: { template: { metadata: { annotations } } } };
     await this.#api.callOrThrow('PATCH', this.#deploymentPath, { body, type: patchTypes.merge });
-    await this.untilReady(pods);
+    await this.waitUntilReady(pods);
   }
 
   async deletePod(pod: Pod): Promise<void> {
     await this.#api.callOrThrow('DELETE', `${this.#podsPath}/${pod.metadata.name}`);
-    await this.untilReady([pod]);
+    await this.waitUntilReady([pod]);
   }
 
   /** Returns false if a disruption budget forbids the eviction. */

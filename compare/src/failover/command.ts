@@ -63,7 +63,7 @@ function requireOneOf<T extends string>(knownNames: readonly T[], name: string):
 }
 
 /** Selects all if no name is given, and preserves the order of `knownNames`. */
-function select<T extends string>(knownNames: readonly T[], requestedNames: readonly string[] = []): T[] {
+function selectNames<T extends string>(knownNames: readonly T[], requestedNames: readonly string[] = []): T[] {
   const selected = requestedNames.map((name) => requireOneOf(knownNames, name));
   return knownNames.filter((name) => requestedNames.length === 0 || selected.includes(name));
 }
@@ -79,9 +79,9 @@ export async function compareFailover(args: string[], print: (...lines: string[]
   const sides = values.table ? [] : requestedSides.map((name) => requireOneOf(sideNames, name));
   const applicationNames =
     positionals.length > 0
-      ? select([...defaultApplications, ...otherApplications], positionals)
+      ? selectNames([...defaultApplications, ...otherApplications], positionals)
       : defaultApplications;
-  const faults = select(faultNames, values.only);
+  const faults = selectNames(faultNames, values.only);
   const runsFolder = resolve(process.env.INIT_CWD ?? '', values.out);
   const binaryFolder = sides.includes('kubernetes') ? await findBinaryFolder() : '';
   mkdirSync(runsFolder, { recursive: true });
@@ -107,7 +107,7 @@ export async function compareFailover(args: string[], print: (...lines: string[]
     const env = { ...process.env, KUBELAB_COMPARE_SIDE: side };
     if (spawnSync('unshare', ['--net', ...process.argv], { stdio: 'inherit', env }).status !== 0) return 2;
   }
-  const { lines, differs } = compareRuns(savedRuns(runsFolder));
+  const { lines, differs } = compareRuns(readSavedRuns(runsFolder));
   print(...lines);
   return differs ? 1 : 0;
 }
@@ -118,7 +118,7 @@ async function findBinaryFolder(): Promise<string> {
   return dirname(await findKubernetesBinary('kube-apiserver'));
 }
 
-function savedRuns(runsFolder: string): Run[] {
+function readSavedRuns(runsFolder: string): Run[] {
   const files = readdirSync(runsFolder).filter((file) => /^kube\w+-\d+\.json$/.test(file));
   return files.map((file) => JSON.parse(readFileSync(join(runsFolder, file), 'utf8')));
 }

@@ -36,7 +36,7 @@ export async function* runFaults(
 async function measureFault(testBed: TestBed, fault: FaultName): Promise<Row[]> {
   const { applications } = testBed;
   const rounds = await faultInjectors[fault](testBed);
-  await Promise.all(applications.map((application) => application.untilReady()));
+  await Promise.all(applications.map((application) => application.waitUntilReady()));
   const readyMs = Date.now();
   const statesBefore = await Promise.all(applications.map(readReplicaStates));
   await sleep(observationMs[faultKinds[fault] === 'planned' ? 'planned' : 'failure']);

@@ -26,15 +26,15 @@ export interface TestBed {
 
 export const faultInjectors: Readonly<Record<FaultName, (testBed: TestBed) => Promise<Round[][]>>> = {
   'rolling-restart': (testBed) =>
-    staggered(
+    injectStaggered(
       testBed,
-      async (application) => [await timed(application.restart()), await timed(application.restart())],
+      async (application) => [await timeOperation(application.restart()), await timeOperation(application.restart())],
       staggerMs.rollout,
     ),
   'pod-deletion': (testBed) =>
-    staggered(testBed, async (application, pod) => [await timed(application.deletePod(pod))]),
+    injectStaggered(testBed, async (application, pod) => [await timeOperation(application.deletePod(pod))]),
   crash: (testBed) =>
-    staggered(testBed, async (application, pod) => {
+    injectStaggered(testBed, async (application, pod) => {
       const fromMs = await testBed.side.crash(pod);
       const hasRestarted = (currentPod: Pod) =>
         currentPod.metadata.uid === pod.metadata.uid && restartsOf(currentPod) > restartsOf(pod);
@@ -46,12 +46,12 @@ export const faultInjectors: Readonly<Record<FaultName, (testBed: TestBed) => Pr
       return [{ fromMs, toMs: Date.now() }];
     }),
   freeze: (testBed) =>
-    staggered(testBed, async (_, pod) => [await healAfter(await testBed.side.freeze(pod), durationsMs.freeze)]),
+    injectStaggered(testBed, async (_, pod) => [await healAfter(await testBed.side.freeze(pod), durationsMs.freeze)]),
   isolation: (testBed) => failNode(testBed, testBed.side.isolate),
   'power-off': (testBed) => failNode(testBed, testBed.side.powerOff),
   drain: async (testBed) => {
     await patchNode(testBed.api, testBed.side.victimNode, { unschedulable: true });
-    const rounds = await staggered(testBed, evictVictims);
+    const rounds = await injectStaggered(testBed, evictVictims);
     await patchNode(testBed.api, testBed.side.victimNode, { unschedulable: null });
     return rounds;
   },
@@ -66,7 +66,7 @@ export function patchNode(api: Connection, name: string, spec: object): Promise<
   return api.callOrThrow('PATCH', `/api/v1/nodes/${name}`, { body: { spec }, type: patchTypes.merge });
 }
 
-function staggered(
+function injectStaggered(
   { applications }: TestBed,
   inject: (application: Application, victim: Pod) => Promise<Round[]>,
   intervalMs = staggerMs.other,
@@ -74,12 +74,12 @@ function staggered(
   return Promise.all(
     applications.map(async (application, index) => {
       await sleep(index * intervalMs);
-      return inject(application, (await application.victims())[0]);
+      return inject(application, (await application.podsOnVictimNode())[0]);
     }),
   );
 }
 
-async function timed(operation: Promise<void>): Promise<Round> {
+async function timeOperation(operation: Promise<void>): Promise<Round> {
   const fromMs = Date.now();
   await operation;
   return { fromMs, toMs: Date.now() };
@@ -99,7 +99,7 @@ async function failNode(
   const timeIfNotReady = async () =>
     !isReady((await api.callOrThrow('GET', `/api/v1/nodes/${side.victimNode}`)) as Node) && Date.now();
   // Throws if the fault would miss an application.
-  await Promise.all(applications.map((application) => application.victims()));
+  await Promise.all(applications.map((application) => application.podsOnVictimNode()));
   const [round, detectedMs] = await Promise.all([
     healAfter(await inject(), durationsMs.node),
     until('the node is NotReady', timeIfNotReady, { timeoutMs: durationsMs.node, everyMs: 500 }),
@@ -111,10 +111,10 @@ async function evictVictims(application: Application): Promise<Round[]> {
   const evict = async (pod: Pod, attemptsLeft: number): Promise<boolean> =>
     (await application.evict(pod)) ||
     (attemptsLeft > 1 && sleep(evictionRetryMs).then(() => evict(pod, attemptsLeft - 1)));
-  const pods = await application.victims();
+  const pods = await application.podsOnVictimNode();
   const fromMs = Date.now();
   const wasEvicted = await Promise.all(pods.map((pod) => evict(pod, evictionAttempts)));
-  await application.untilReady(pods.filter((_, index) => wasEvicted[index]));
+  await application.waitUntilReady(pods.filter((_, index) => wasEvicted[index]));
   const blocked = wasEvicted.includes(false) ? 'a disruption budget forbids an eviction' : undefined;
   return [{ fromMs, toMs: Date.now(), blocked }];
 }

@@ -16,7 +16,7 @@ export async function startKubernetes(binaryFolder: string): Promise<Side> {
   if (victim === undefined || client === undefined) throw new Error('expected three nodes');
   for (const node of nodes)
     await node.shell(`${ctr} images tag docker.io/library/node:22-alpine docker.io/kubelab/node:latest`);
-  const signal = async ({ status }: Pod, signalName: string) => {
+  const sendSignal = async ({ status }: Pod, signalName: string) => {
     const containerId = status?.containerStatuses?.[0]?.containerID?.replace('containerd://', '');
     return Number(await victim.shell(`date +%s%3N; ${ctr} tasks kill --signal ${signalName} ${containerId}`));
   };
@@ -29,8 +29,8 @@ export async function startKubernetes(binaryFolder: string): Promise<Side> {
     kubeconfig,
     victimNode: victim.name,
     clientNode: client.name,
-    crash: (pod) => signal(pod, 'SIGKILL'),
-    freeze: async (pod) => ({ fromMs: await signal(pod, 'SIGSTOP'), heal: () => signal(pod, 'SIGCONT') }),
+    crash: (pod) => sendSignal(pod, 'SIGKILL'),
+    freeze: async (pod) => ({ fromMs: await sendSignal(pod, 'SIGSTOP'), heal: () => sendSignal(pod, 'SIGCONT') }),
     isolate,
     powerOff: async () => {
       // The node is disconnected first, so that no peer sees its connections close.

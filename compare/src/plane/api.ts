@@ -51,10 +51,10 @@ export class Api {
     };
   }
 
-  /** Returns undefined for the `tolerated` codes, and throws for other failures. */
-  async sendOrThrow<T = KubeObject>(request: Request, tolerated: readonly number[] = []): Promise<T | undefined> {
+  /** Returns undefined for the `toleratedCodes` codes, and throws for other failures. */
+  async sendOrThrow<T = KubeObject>(request: Request, toleratedCodes: readonly number[] = []): Promise<T | undefined> {
     const { method = 'GET', path } = request;
-    return (await this.connection.callOrThrow(method, path, callOptionsOf(request), tolerated)) as T | undefined;
+    return (await this.connection.callOrThrow(method, path, callOptionsOf(request), toleratedCodes)) as T | undefined;
   }
 
   /** Returns all resources, with the preferred version of each first. */

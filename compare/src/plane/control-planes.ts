@@ -10,7 +10,7 @@ import { readAuditFlags } from '@kubelab/apiserver';
 import { findKubernetesBinary, startRealControlPlane } from '@kubelab/e2e';
 import { Connection } from '@kubelab/e2e/connection';
 import { createRealWorld } from '@kubelab/world';
-import { startAdaptedCluster } from 'kubelab/adapted-cluster';
+import { startClusterWithOverrides } from 'kubelab/adapted-cluster';
 import { Api } from './api.js';
 
 const auditPolicyFile = fileURLToPath(new URL('../../../audit-policy.yaml', import.meta.url));
@@ -108,7 +108,7 @@ export async function startKubelab(withGates: boolean): Promise<ControlPlane> {
     { policyFile: auditPolicyFile, logPath: auditLog },
     () => undefined,
   );
-  const cluster = await startAdaptedCluster(
+  const cluster = await startClusterWithOverrides(
     { readyTimeoutMs: 120_000, kubernetesVersion: withGates ? `1.${newestVersion.minor}` : undefined },
     {
       configure: (defaults) => ({

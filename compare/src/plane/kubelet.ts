@@ -34,8 +34,8 @@ export class ScriptedKubelet {
   readonly #liveNodes = new Set<string>();
   readonly #namespacesHoldingTermination = new Set<string>();
   /** The last task for each pod's path. Tasks for one pod run one after the other. */
-  readonly #tasks = new Map<string, Promise<void>>();
-  readonly #timer: NodeJS.Timeout;
+  readonly #lastTaskByPod = new Map<string, Promise<void>>();
+  readonly #leaseTimer: NodeJS.Timeout;
   #addressCount = 0;
 
   constructor(api: Api, mirror: Mirror) {
@@ -44,7 +44,7 @@ export class ScriptedKubelet {
     mirror.listen((object) => this.#schedulePodSync(object));
     // A failed Lease renewal is retried at the next interval.
     const renewAll = () => Promise.allSettled([...this.#liveNodes].map((name) => this.#keepNodeAlive(name)));
-    this.#timer = setInterval(renewAll, leaseIntervalMs);
+    this.#leaseTimer = setInterval(renewAll, leaseIntervalMs);
   }
 
   forgetNodes(): void {
@@ -53,7 +53,7 @@ export class ScriptedKubelet {
 
   stop(): void {
     this.forgetNodes();
-    clearInterval(this.#timer);
+    clearInterval(this.#leaseTimer);
   }
 
   /** Returns the kubelet controls for the scenario in this namespace. */
@@ -142,11 +142,11 @@ export class ScriptedKubelet {
 
   #enqueueForPod(metadata: Pod['metadata'], task: (pod: Pod) => Promise<void>): Promise<void> {
     const path = podPath(metadata);
-    const queuedTask = (this.#tasks.get(path) ?? Promise.resolve())
+    const queuedTask = (this.#lastTaskByPod.get(path) ?? Promise.resolve())
       .then(() => this.#api.sendOrThrow<Pod>({ path }, staleCodes))
       .then((pod) => pod && task(pod))
       .catch((error: Error) => void this.failures.set(metadata.namespace ?? '', error.message));
-    this.#tasks.set(path, queuedTask);
+    this.#lastTaskByPod.set(path, queuedTask);
     return queuedTask;
   }
 

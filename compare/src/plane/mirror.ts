@@ -9,7 +9,7 @@ type Listener = (object: KubeObject) => void;
 export class Mirror {
   readonly #api: Api;
   /** The objects of each watched resource, by uid. */
-  readonly #watched = new Map<string, Map<string, KubeObject>>();
+  readonly #objectsByResource = new Map<string, Map<string, KubeObject>>();
   readonly #ordinalByUid = new Map<string, number>();
   readonly #listeners = new Set<Listener>();
   #needsDiscovery = true;
@@ -29,7 +29,7 @@ export class Mirror {
   }
 
   objects(): KubeObject[] {
-    return [...this.#watched.values()].flatMap((objects) => [...objects.values()]);
+    return [...this.#objectsByResource.values()].flatMap((objects) => [...objects.values()]);
   }
 
   /** Reports each change and deletion until the returned function is called. */
@@ -52,11 +52,11 @@ export class Mirror {
 
   async #listAndWatch(resource: ServedResource): Promise<void> {
     const key = `${resource.plural}.${resource.group}`;
-    if (this.#watched.has(key)) return;
+    if (this.#objectsByResource.has(key)) return;
     const objects = new Map<string, KubeObject>();
-    this.#watched.set(key, objects);
+    this.#objectsByResource.set(key, objects);
     const forgetResource = () => {
-      this.#watched.delete(key);
+      this.#objectsByResource.delete(key);
       this.#needsDiscovery = true;
     };
     const path = pathOf(resource);

@@ -61,8 +61,8 @@ export function buildPodStatus(pod: Pod, report: PodReport, podIP: string): obje
   const isReady = report.state === 'ready';
   const buildCondition = (type: string, isTrue: boolean) => {
     const status = isTrue ? 'True' : 'False';
-    const same = pod.status?.conditions?.find((old) => old.type === type && old.status === status);
-    return { type, status, lastTransitionTime: same?.lastTransitionTime ?? now };
+    const unchangedCondition = pod.status?.conditions?.find((old) => old.type === type && old.status === status);
+    return { type, status, lastTransitionTime: unchangedCondition?.lastTransitionTime ?? now };
   };
   const buildInitStatus = (container: Container) =>
     buildContainerStatus(container, container.restartPolicy === 'Always' ? report : { state: 'succeeded' }, now);
@@ -88,15 +88,15 @@ function buildContainerStatus(
   now: string,
 ): object {
   const runningState = { running: { startedAt: now } };
-  const terminated = (code: number, reason: string) => ({
+  const buildTerminatedState = (code: number, reason: string) => ({
     terminated: { exitCode: code, reason, startedAt: now, finishedAt: now },
   });
   const containerStates = {
     pending: { waiting: { reason: 'ContainerCreating' } },
     unready: runningState,
     ready: runningState,
-    succeeded: terminated(0, 'Completed'),
-    failed: terminated(exitCode ?? 1, 'Error'),
+    succeeded: buildTerminatedState(0, 'Completed'),
+    failed: buildTerminatedState(exitCode ?? 1, 'Error'),
   };
   return {
     name,

@@ -1,5 +1,5 @@
-import { things } from '../scenarios/api/custom.js';
-import { freeFormSchema, createCrd, joinSteps, thing, version } from '../scenarios/registry/parts.js';
+import { thingsPath } from '../scenarios/api/custom.js';
+import { freeFormSchema, createCrd, joinSteps, headerOfThing, crdVersion } from '../scenarios/registry/parts.js';
 import type { RandomChoice } from './pick.js';
 
 /*
@@ -26,16 +26,16 @@ export function generatePatchScript(pick: RandomChoice): string {
   });
   const pickPatchStep = () =>
     pick(true, true, true, false)
-      ? `JSON ${things}/a?dryRun=All ${JSON.stringify(repeat(pick(1, 1, 2), pickOperation))}`
-      : `MERGE ${things}/a?dryRun=All ${JSON.stringify({ spec: { d: { [pick('a', 'b', 'list', 'map')]: pick(null, pickValue(), pickValue()) } } })}`;
+      ? `JSON ${thingsPath}/a?dryRun=All ${JSON.stringify(repeat(pick(1, 1, 2), pickOperation))}`
+      : `MERGE ${thingsPath}/a?dryRun=All ${JSON.stringify({ spec: { d: { [pick('a', 'b', 'list', 'map')]: pick(null, pickValue(), pickValue()) } } })}`;
   return `
-    ${createCrd(version('v1', `d: {${freeFormSchema}}`))}
-    POST ${things} {${thing('a')}, spec: {d: {a: 1, list: [1, 2, {a: 1}], map: {a: 1, a/b: 2, '~': a, b: null}}}}
-    MERGE ${things}/a {metadata: {managedFields: [{}]}}
+    ${createCrd(crdVersion('v1', `d: {${freeFormSchema}}`))}
+    POST ${thingsPath} {${headerOfThing('a')}, spec: {d: {a: 1, list: [1, 2, {a: 1}], map: {a: 1, a/b: 2, '~': a, b: null}}}}
+    MERGE ${thingsPath}/a {metadata: {managedFields: [{}]}}
     ${joinSteps(repeat(inputCount, pickPatchStep))}`;
 }
 
-export function selectorScript(pick: RandomChoice): string {
+export function generateSelectorScript(pick: RandomChoice): string {
   const pickWord = () => pick('a', 'b', '1', '01', '', '', 'in', '-1', 'a b', '99999999999999999999', '\u00a0');
   const pickStrayCharacter = () => pick('', '', '', '', ' ', pick('!', '(', ')', ',', '=', '\\', '\\,', '\t'));
   const pickLabelTerm = () =>
@@ -51,12 +51,12 @@ export function selectorScript(pick: RandomChoice): string {
     pick('=', '==', '!=', '!=', '') +
     pickWord();
   const pickListStep = () => {
-    const [parameterName, term] = pick<[string, () => string]>(
+    const [parameterName, pickTerm] = pick<[string, () => string]>(
       ['labelSelector', pickLabelTerm],
       ['labelSelector', pickLabelTerm],
       ['fieldSelector', pickFieldTerm],
     );
-    return `GET v1/secrets?${parameterName}=${encodeURIComponent(repeat(pick(1, 1, 2), () => term() + pickStrayCharacter()).join(','))}`;
+    return `GET v1/secrets?${parameterName}=${encodeURIComponent(repeat(pick(1, 1, 2), () => pickTerm() + pickStrayCharacter()).join(','))}`;
   };
   return `
     POST v1/secrets {metadata: {name: a, labels: {a: '1', b: ''}}, type: a}

@@ -12,38 +12,38 @@ export interface Operation {
 }
 
 /** Generates a random object of one kind, and random patches of its spec. */
-interface Subject {
+interface ObjectGenerator {
   readonly target: string;
   makeObject(pick: RandomChoice): object;
   makeSpecPatch(pick: RandomChoice): object;
 }
 
-const template = (app: string, image: string, extraSpec: object = {}) => ({
+const makePodTemplate = (app: string, image: string, extraSpec: object = {}) => ({
   metadata: { labels: { app } },
   spec: { containers: [{ name: 'main', image, ports: [{ name: 'http', containerPort: 80 }] }], ...extraSpec },
 });
 const pickImagePatch = (pick: RandomChoice) => ({
   template: { spec: { containers: [{ name: 'main', image: pick('app:1', 'app:2', 'app:3', 'unready') }] } },
 });
-const workload = (kind: string, name: string, spec: object) => ({
+const makeWorkload = (kind: string, name: string, spec: object) => ({
   apiVersion: 'apps/v1',
   kind,
   metadata: { name },
-  spec: { selector: { matchLabels: { app: name } }, template: template(name, 'app:1'), ...spec },
+  spec: { selector: { matchLabels: { app: name } }, template: makePodTemplate(name, 'app:1'), ...spec },
 });
-const scaled = (pick: RandomChoice) => ({ replicas: pick(0, 1, 2, 3) });
+const pickReplicasPatch = (pick: RandomChoice) => ({ replicas: pick(0, 1, 2, 3) });
 
-const workloads: readonly [Subject, ...Subject[]] = [
+const workloads: readonly [ObjectGenerator, ...ObjectGenerator[]] = [
   {
     target: 'deployments/app',
     makeObject: (pick) =>
-      workload('Deployment', 'app', {
+      makeWorkload('Deployment', 'app', {
         replicas: pick(1, 2),
         strategy: { type: pick('Recreate', 'RollingUpdate') },
       }),
     makeSpecPatch: (pick) =>
       pick<object>(
-        scaled(pick),
+        pickReplicasPatch(pick),
         pickImagePatch(pick),
         pickImagePatch(pick),
         { paused: pick(true, false) },
@@ -53,14 +53,14 @@ const workloads: readonly [Subject, ...Subject[]] = [
   {
     target: 'statefulsets/app',
     makeObject: (pick) =>
-      workload('StatefulSet', 'app', {
+      makeWorkload('StatefulSet', 'app', {
         replicas: pick(1, 2),
         serviceName: 'front',
         podManagementPolicy: pick('OrderedReady', 'Parallel'),
       }),
     makeSpecPatch: (pick) =>
       pick<object>(
-        scaled(pick),
+        pickReplicasPatch(pick),
         pickImagePatch(pick),
         { updateStrategy: { rollingUpdate: { partition: pick(0, 1, 2) } } },
         { ordinals: { start: pick(0, 1) } },
@@ -69,7 +69,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
   {
     target: 'daemonsets/app',
     makeObject: (pick) =>
-      workload('DaemonSet', 'app', {
+      makeWorkload('DaemonSet', 'app', {
         updateStrategy: pick<object>(
           {},
           { type: 'OnDelete' },
@@ -90,7 +90,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
         backoffLimit: 0,
         completions: pick(1, 3),
         completionMode: pick('Indexed', 'NonIndexed'),
-        template: template('app', 'app:1', { restartPolicy: 'Never' }),
+        template: makePodTemplate('app', 'app:1', { restartPolicy: 'Never' }),
       },
     }),
     makeSpecPatch: (pick) =>
@@ -99,7 +99,7 @@ const workloads: readonly [Subject, ...Subject[]] = [
 ];
 
 /** Objects that select the pods of the workload. */
-const companions: readonly [Subject, ...Subject[]] = [
+const companions: readonly [ObjectGenerator, ...ObjectGenerator[]] = [
   {
     target: 'services/front',
     makeObject: (pick) => ({
@@ -131,15 +131,15 @@ const companions: readonly [Subject, ...Subject[]] = [
 /** Returns operations on one workload, its pods, and one object that selects them. */
 export function randomOperations(pick: RandomChoice, length: number): Operation[] {
   const [mainWorkload, companion] = [pick(...workloads), pick(...companions)];
-  const specChangerFor = (subject: Subject) => () =>
-    patchOperation(subject.target, { spec: subject.makeSpecPatch(pick) }, 'strategic');
+  const specChangerFor = (generator: ObjectGenerator) => () =>
+    patchOperation(generator.target, { spec: generator.makeSpecPatch(pick) }, 'strategic');
   const changeMetadata = () => {
     const metadata = { [pick('labels', 'annotations')]: { team: pick('a', 'b', null) } };
     return patchOperation(pick(mainWorkload, companion).target, { metadata }, 'merge');
   };
   const recreateObject = () => {
-    const subject = pick(mainWorkload, companion);
-    return [deleteOperation(subject.target, pick('Background', 'Orphan')), createOperation(subject.makeObject(pick))];
+    const generator = pick(mainWorkload, companion);
+    return [deleteOperation(generator.target, pick('Background', 'Orphan')), createOperation(generator.makeObject(pick))];
   };
   const changePod = () => podOperation(pick('delete', 'unready', 'ready', 'succeeded', 'failed'));
   const operations = [createOperation(mainWorkload.makeObject(pick)), createOperation(companion.makeObject(pick))];

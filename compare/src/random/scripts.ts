@@ -1,7 +1,7 @@
 // Generators of random comparison scripts. ../scenarios/api/script.ts describes the step notation.
 
 import type { Scenario } from '../contract.js';
-import { things } from '../scenarios/api/custom.js';
+import { thingsPath } from '../scenarios/api/custom.js';
 import { idleSpec } from '../scenarios/api/script.js';
 import {
   crdPath,
@@ -12,34 +12,34 @@ import {
   renameAddress,
   setStorageVersion,
   specPointer,
-  thing,
-  version,
+  headerOfThing,
+  crdVersion,
   webhookConversion,
 } from '../scenarios/registry/parts.js';
 import { header } from '../scenarios/usage/parts.js';
-import { withWebhook } from '../scenarios/usage/webhooks.js';
+import { webhookScenario } from '../scenarios/usage/webhooks.js';
 import type { RandomChoice } from './pick.js';
 
 /**
  * The parts of a random script. Every step is valid in any cluster state, so any step can be dropped when a
  * failing script is shrunk.
  */
-export interface ScriptMaker {
+export interface ScriptGenerator {
   readonly setupSteps?: string;
   nextStep(): string;
   readonly cleanupSteps?: string;
   /** The handler of the test webhook. In a script, $CLIENT expands to this webhook's clientConfig. */
-  readonly respond?: Parameters<typeof withWebhook>[1];
+  readonly respond?: Parameters<typeof webhookScenario>[1];
 }
 
-export function scenarioOfScript(name: string, generator: ScriptMaker, steps: readonly string[]): Scenario {
+export function buildScriptScenario(name: string, generator: ScriptGenerator, steps: readonly string[]): Scenario {
   const { setupSteps = [], cleanupSteps = [], respond = () => ({}) } = generator;
   const numberedSteps = steps.flatMap((step, index) => [step, `step ${index + 1}`]);
-  return withWebhook(name, respond, joinSteps(['', setupSteps, numberedSteps, cleanupSteps].flat()));
+  return webhookScenario(name, respond, joinSteps(['', setupSteps, numberedSteps, cleanupSteps].flat()));
 }
 
 /** Changes a CRD that has two custom resources: its rules, defaults, storage version and versions. */
-export function crdScript(pick: RandomChoice): ScriptMaker {
+export function crdScript(pick: RandomChoice): ScriptGenerator {
   const schemaFields = (name: string) =>
     `${name}: {type: string}, size: {type: integer}, tags: {type: array, items: {type: string}}`;
   const pickTarget = () => `$NS.io/${pick('v1', 'v2')}/things/${pick('a', 'b')}`;
@@ -72,14 +72,14 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
     respond: renameAddress,
     setupSteps: joinSteps([
       createCrd(
-        `${version('v2', schemaFields('host'))}, ${version('v1', schemaFields('address'))}`,
+        `${crdVersion('v2', schemaFields('host'))}, ${crdVersion('v1', schemaFields('address'))}`,
         pick(webhookConversion, webhookConversion, ''),
       ),
-      `POST ${things} {${thing('a')}, spec: {address: a, size: 5, tags: [a, a]}}`,
-      `POST ${things} {${thing('b')}, spec: {address: b}}`,
+      `POST ${thingsPath} {${headerOfThing('a')}, spec: {address: a, size: 5, tags: [a, a]}}`,
+      `POST ${thingsPath} {${headerOfThing('b')}, spec: {address: b}}`,
       // Clear managedFields, which kubelab intentionally handles differently if a CRD version lacks a field
       // (docs/reference/differences.md).
-      forBothObjects((name) => `MERGE ${things}/${name} {metadata: {managedFields: [{}]}}`),
+      forBothObjects((name) => `MERGE ${thingsPath}/${name} {metadata: {managedFields: [{}]}}`),
     ]),
     nextStep: () =>
       joinSteps([
@@ -92,7 +92,7 @@ export function crdScript(pick: RandomChoice): ScriptMaker {
 }
 
 /** Registers, duplicates, breaks and removes webhooks. An object's label `answer` selects their response. */
-export function webhookScript(pick: RandomChoice): ScriptMaker {
+export function webhookScript(pick: RandomChoice): ScriptGenerator {
   const patchResponse = (operation: object) => ({
     allowed: true,
     patchType: 'JSONPatch',
@@ -147,7 +147,7 @@ export function webhookScript(pick: RandomChoice): ScriptMaker {
  * Creates zero or more default StorageClasses, IngressClasses and PriorityClasses, and then dry-runs the
  * creation of an object that names no class.
  */
-export function classScript(pick: RandomChoice): ScriptMaker {
+export function classScript(pick: RandomChoice): ScriptGenerator {
   const nextStep = () => {
     const [name, isDefault] = [`$NS-${pick('a', 'b', 'c')}`, pick('true', 'true', 'true', 'false')];
     const [group, kind, fields, resource, spec] = pick(
@@ -183,7 +183,7 @@ export function classScript(pick: RandomChoice): ScriptMaker {
  * Three field managers apply and patch overlapping parts of an object, with equivalent values such as 0.5 and
  * 500m.
  */
-export function managerScript(pick: RandomChoice): ScriptMaker {
+export function managerScript(pick: RandomChoice): ScriptGenerator {
   const maybeInclude = (field: string) => pick('', `${field}, `);
   const makeContainer = (name: string) =>
     `{${maybeInclude(`resources: {limits: {cpu: ${pick('0.5', '500m', '1000m', "'1'")}}}`)}${maybeInclude(`args: [${pick('', 'a')}]`)}` +

@@ -4,22 +4,22 @@
 import { shrinkCandidates } from '@kubelab/checker';
 import type { Outcome } from '../comparison.js';
 import type { Scenario } from '../contract.js';
-import { scripted } from '../scenarios/api/script.js';
-import { generatePatchScript, selectorScript } from './inputs.js';
+import { scriptedScenario } from '../scenarios/api/script.js';
+import { generatePatchScript, generateSelectorScript } from './inputs.js';
 import { type Operation, randomOperations } from './operations.js';
 import { type RandomChoice, seededChoice } from './pick.js';
 import {
   classScript,
   crdScript,
   managerScript,
-  type ScriptMaker,
-  scenarioOfScript,
+  type ScriptGenerator,
+  buildScriptScenario,
   webhookScript,
 } from './scripts.js';
 
 const sequenceLength = 10;
 /** Endpoints have one annotation, last-change-trigger-time, which depends on the controller's timing. */
-const triggerTimes = ['Endpoints', 'EndpointSlice'].flatMap((kind) => [
+const triggerTimeFields = ['Endpoints', 'EndpointSlice'].flatMap((kind) => [
   `${kind}.metadata.annotations`,
   `${kind}.metadata.managedFields.fieldsV1.f:metadata.f:annotations`,
 ]);
@@ -27,33 +27,33 @@ const triggerTimes = ['Endpoints', 'EndpointSlice'].flatMap((kind) => [
  * These fields and Events are not compared, because they depend on how many changes a controller handles in
  * one reconcile.
  */
-const nondeterministic = ['Event.count', 'Event:NoPods', ...triggerTimes];
+const nondeterministic = ['Event.count', 'Event:NoPods', ...triggerTimeFields];
 
 /** The steps of one seed. */
 interface Sequence {
   readonly stepTexts: readonly string[];
   /** Returns the scenario with the steps at these positions. */
-  scenario(name: string, stepIndexes: readonly number[]): Scenario;
+  buildScenario(name: string, stepIndexes: readonly number[]): Scenario;
 }
 
 function workloadSequence(pick: RandomChoice): Sequence {
   const operations = randomOperations(pick, sequenceLength);
   return {
     stepTexts: operations.map(({ text }) => text),
-    scenario: (name, stepIndexes) =>
-      scenarioOf(
+    buildScenario: (name, stepIndexes) =>
+      buildWorkloadScenario(
         name,
         operations.filter((_, index) => stepIndexes.includes(index)),
       ),
   };
 }
 
-function scriptSequence(generator: ScriptMaker): Sequence {
+function scriptSequence(generator: ScriptGenerator): Sequence {
   const stepTexts = Array.from({ length: sequenceLength }, generator.nextStep);
   return {
     stepTexts,
-    scenario: (name, stepIndexes) =>
-      scenarioOfScript(
+    buildScenario: (name, stepIndexes) =>
+      buildScriptScenario(
         name,
         generator,
         stepTexts.filter((_, index) => stepIndexes.includes(index)),
@@ -63,7 +63,7 @@ function scriptSequence(generator: ScriptMaker): Sequence {
 
 const fixedSequence = (script: string): Sequence => ({
   stepTexts: [],
-  scenario: (name) => scripted(name, script),
+  buildScenario: (name) => scriptedScenario(name, script),
 });
 
 /** A category of random sequences, which can be selected by name on the command line. */
@@ -71,17 +71,17 @@ export interface Subject {
   readonly name: string;
   /** Set if the sequences change cluster-wide state and must therefore run one at a time. */
   readonly isSerial?: boolean;
-  sequence(pick: RandomChoice): Sequence;
+  generateSequence(pick: RandomChoice): Sequence;
 }
 
 export const subjects: readonly [Subject, ...Subject[]] = [
-  { name: 'workloads', sequence: workloadSequence },
-  { name: 'definitions', sequence: (pick) => scriptSequence(crdScript(pick)) },
-  { name: 'webhooks', sequence: (pick) => scriptSequence(webhookScript(pick)) },
-  { name: 'classes', isSerial: true, sequence: (pick) => scriptSequence(classScript(pick)) },
-  { name: 'managers', sequence: (pick) => scriptSequence(managerScript(pick)) },
-  { name: 'patches', sequence: (pick) => fixedSequence(generatePatchScript(pick)) },
-  { name: 'selectors', sequence: (pick) => fixedSequence(selectorScript(pick)) },
+  { name: 'workloads', generateSequence: workloadSequence },
+  { name: 'definitions', generateSequence: (pick) => scriptSequence(crdScript(pick)) },
+  { name: 'webhooks', generateSequence: (pick) => scriptSequence(webhookScript(pick)) },
+  { name: 'classes', isSerial: true, generateSequence: (pick) => scriptSequence(classScript(pick)) },
+  { name: 'managers', generateSequence: (pick) => scriptSequence(managerScript(pick)) },
+  { name: 'patches', generateSequence: (pick) => fixedSequence(generatePatchScript(pick)) },
+  { name: 'selectors', generateSequence: (pick) => fixedSequence(generateSelectorScript(pick)) },
 ];
 
 export interface Finding {
@@ -96,23 +96,23 @@ export async function searchSeed(
   seed: number,
   run: (scenario: Scenario) => Promise<Outcome>,
 ): Promise<Finding> {
-  const { stepTexts, scenario } = subject.sequence(seededChoice(seed));
+  const { stepTexts, buildScenario } = subject.generateSequence(seededChoice(seed));
   let attemptCount = 0;
   const runSteps = async (stepIndexes: readonly number[]) => {
     attemptCount += 1;
-    const outcome = await run(scenario(`${subject.name}-${seed}-run-${attemptCount}`, stepIndexes));
+    const outcome = await run(buildScenario(`${subject.name}-${seed}-run-${attemptCount}`, stepIndexes));
     return { outcome, neededSteps: stepIndexes.slice(0, firstDifferingStep(outcome)) };
   };
   let shortestRun = await runSteps([...stepTexts.keys()]);
   // Try omitting earlier steps. The last step is never omitted, because it shows the difference.
   for (const { rest } of shrinkCandidates(() => shortestRun.neededSteps.slice(0, -1))) {
-    const shorter = await runSteps([...rest, ...shortestRun.neededSteps.slice(-1)]);
-    if (shorter.neededSteps.length > 0) shortestRun = shorter;
+    const candidateRun = await runSteps([...rest, ...shortestRun.neededSteps.slice(-1)]);
+    if (candidateRun.neededSteps.length > 0) shortestRun = candidateRun;
   }
   return { outcome: shortestRun.outcome, steps: stepTexts.filter((_, index) => shortestRun.neededSteps.includes(index)) };
 }
 
-function scenarioOf(name: string, operations: readonly Operation[]): Scenario {
+function buildWorkloadScenario(name: string, operations: readonly Operation[]): Scenario {
   return {
     name,
     steps: operations.map(({ text }) => text).join('\n'),

@@ -9,7 +9,7 @@ export type Transcript = Readonly<Record<string, unknown>>;
 /** The label of an error that ended the scenario. */
 export const failureLabel = 'the scenario failed';
 /** The value that is recorded when a wait times out. */
-export const timedOut = 'timed out';
+export const timeoutMarker = 'timed out';
 
 export interface Difference {
   /** The record's label, followed by the field path within the record. */
@@ -33,13 +33,13 @@ export function findDifferences(expected: unknown, actual: unknown, path: readon
   return [
     {
       path: [...path, '(unmatched items)'],
-      expected: without(expected, actual),
-      actual: without(actual, expected),
+      expected: subtract(expected, actual),
+      actual: subtract(actual, expected),
     },
   ];
 }
 
-function without(items: readonly unknown[], itemsToRemove: readonly unknown[]): unknown[] {
+function subtract(items: readonly unknown[], itemsToRemove: readonly unknown[]): unknown[] {
   const remainingItems = [...items];
   for (const other of itemsToRemove) {
     const index = remainingItems.findIndex((item) => deepEqual(item, other));
@@ -54,7 +54,7 @@ function without(items: readonly unknown[], itemsToRemove: readonly unknown[]): 
  */
 export function findFailure(transcript: Transcript): string | undefined {
   const defect = Object.entries(transcript).find(
-    ([label, value]) => label === failureLabel || value === timedOut,
+    ([label, value]) => label === failureLabel || value === timeoutMarker,
   );
   return defect?.join(': ');
 }

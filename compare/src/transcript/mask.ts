@@ -3,7 +3,7 @@ import { canonicalKey, isObject, type KubeObject, parseDocuments } from '@kubela
 const dayMs = 86_400_000;
 /** The characters of generated names and of hashes. */
 const randomCharacter = '[bcdfghjklmnpqrstvwxz24-9]';
-const suffix = '*****';
+const suffixPlaceholder = '*****';
 
 /** Texts that differ between two runs of Kubernetes, and their placeholders. */
 const maskRules: readonly (readonly [RegExp, string])[] = [
@@ -21,7 +21,7 @@ const maskRules: readonly (readonly [RegExp, string])[] = [
   [/(?<=[: ])3[012]\d{3}(?=\/(TCP|UDP|SCTP))/g, '<node port>'],
   [/https:\/\/127\.0\.0\.1:\d{5}/g, '<server>'],
   [/(resource ?version\\?"?[:=] *\\?"?)[1-9]\d*/gi, '$1<version>'],
-  [new RegExp(`(?<=[\\w>]-)(?!https)${randomCharacter}{5}(?![a-z\\d])`, 'g'), suffix],
+  [new RegExp(`(?<=[\\w>]-)(?!https)${randomCharacter}{5}(?![a-z\\d])`, 'g'), suffixPlaceholder],
 ];
 const timePattern =
   /\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)|\w{3}, \d\d \w{3} \d{4} [\d:]{8} (UTC|[+-]\d{4})|\d{4}-\d\d-\d\d [\d:.]+ [+-]\d{4}/g;
@@ -51,7 +51,7 @@ export class Mask {
     const { name = '', generateName, labels = {}, ownerReferences } = metadata;
     const lastWord = name.split(/[-.]/).at(-1) ?? '';
     if (generateName !== undefined && new RegExp(`.${randomCharacter}{5}$`).test(lastWord))
-      this.#placeholders.set(lastWord, `${lastWord.slice(0, -5)}${suffix}`);
+      this.#placeholders.set(lastWord, `${lastWord.slice(0, -5)}${suffixPlaceholder}`);
     if (kind !== 'ReplicaSet' && kind !== 'ControllerRevision') return;
     const hash =
       labels['pod-template-hash'] ??
@@ -101,10 +101,10 @@ export class Mask {
     if (/^(apiVersion: |\{\n {4}"apiVersion")/.test(text))
       return this.maskValue(parseDocuments(text.replaceAll('\n}\n{', '\n}\n---\n{')));
     // Collapses the padding, because column widths depend on random names.
-    const lines = this.maskText(withoutAges(text))
+    const lines = this.maskText(maskAges(text))
       .replace(/(?<=\S) {2,}/g, '  ')
       .split('\n');
-    return withRandomRowsSorted(lines.map((line) => line.trimEnd()));
+    return sortUnorderedRows(lines.map((line) => line.trimEnd()));
   }
 }
 
@@ -120,7 +120,7 @@ function maskTime(text: string): string {
 }
 
 /** `5m` can be an amount of CPU, so it only counts as an age in the column AGE. */
-function withoutAges(text: string): string {
+function maskAges(text: string): string {
   let ageColumn = -1;
   const lines = text.split('\n').map((line) => {
     if (line.startsWith('NAME')) ageColumn = line.search(/\bAGE\b/);
@@ -134,7 +134,7 @@ const eventRowPattern = / {2}(Normal|Warning) {2}/;
 const limitRowPattern = /^ ?(Container|Pod|PersistentVolumeClaim)( {2}\S+){6}$/;
 
 /** Sorts neighbouring rows that kubectl has ordered by a random name, by time, or not at all. */
-function withRandomRowsSorted(lines: readonly string[]): string[] {
+function sortUnorderedRows(lines: readonly string[]): string[] {
   const sortedLines: string[] = [];
   const unorderedRows: string[] = [];
   for (const line of lines) {

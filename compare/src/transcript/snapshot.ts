@@ -12,7 +12,7 @@ const transientWarning = /the object has been modified|^\(combined from similar 
  * Returns the objects in a form that can be compared between clusters: keyed by `Kind/name`, with random
  * parts masked. Objects with the same key are sorted by content and numbered.
  */
-export function snapshotOf(
+export function buildSnapshot(
   objects: readonly KubeObject[],
   mask: Mask,
   exclusions: readonly string[],
@@ -29,20 +29,20 @@ export function snapshotOf(
     const copy = structuredClone(object);
     for (const path of isWarning ? [...ignoredPaths, ...repeatCountFields] : ignoredPaths) removeField(copy, path);
     const maskedObject = mask.maskValue(copy);
-    const title = mask.maskText(titleOf(object));
-    const group = objectsByKey.get(title) ?? [];
-    if (!isWarning || !group.some((other) => deepEqual(other, maskedObject))) objectsByKey.set(title, [...group, maskedObject]);
+    const key = mask.maskText(keyOf(object));
+    const group = objectsByKey.get(key) ?? [];
+    if (!isWarning || !group.some((other) => deepEqual(other, maskedObject))) objectsByKey.set(key, [...group, maskedObject]);
   }
-  const entries = [...objectsByKey].flatMap(([title, group]) =>
+  const entries = [...objectsByKey].flatMap(([key, group]) =>
     sortedByContent(group).map((value, index): [string, unknown] => [
-      index === 0 ? title : `${title} (${index + 1})`,
+      index === 0 ? key : `${key} (${index + 1})`,
       value,
     ]),
   );
   return Object.fromEntries(entries.sort(([a], [b]) => a.localeCompare(b)));
 }
 
-function titleOf({ kind, metadata, involvedObject, reason, message }: KubeObject): string {
+function keyOf({ kind, metadata, involvedObject, reason, message }: KubeObject): string {
   if (kind !== 'Event' || !isObject(involvedObject)) return `${kind}/${metadata.name}`;
   return `Event/${involvedObject.kind}/${involvedObject.name} ${reason}: ${message}`;
 }

@@ -68,14 +68,14 @@ export const customResourceChecks: readonly Behaviour[] = [
     await lab.untilList(crds, `lab=${lab.id}`, [{ metadata: { name: `cups.${groupOf(lab)}` } }]);
   }),
   check('defaults of a schema show in old objects and are stored in new ones', async (lab) => {
-    const schema = (fields: object) => objectSchema({ ...fields, b: { type: 'string' } });
-    const withDefault = schema({ a: { type: 'string', default: 'A' } });
-    await installCrd(lab, [{ name: 'v1', schema: schema({ a: { type: 'string' } }) }]);
+    const makeSchema = (fields: object) => objectSchema({ ...fields, b: { type: 'string' } });
+    const defaultingSchema = makeSchema({ a: { type: 'string', default: 'A' } });
+    await installCrd(lab, [{ name: 'v1', schema: makeSchema({ a: { type: 'string' } }) }]);
     await lab.create('labs', { metadata: { name: 'old' } });
-    await setSchema(lab, withDefault);
+    await setSchema(lab, defaultingSchema);
     await lab.until('labs', 'old', { a: 'A' });
     expect(await lab.create('labs', { metadata: { name: 'new' } }), { a: 'A' });
-    await setSchema(lab, schema({ a: { type: 'string' }, c: { type: 'string', default: 'C' } }));
+    await setSchema(lab, makeSchema({ a: { type: 'string' }, c: { type: 'string', default: 'C' } }));
     await lab.until('labs', 'old', { a: absent, c: 'C' });
     expect(await lab.read('labs', 'new'), { a: 'A', c: 'C' });
   }),
@@ -93,12 +93,12 @@ export const customResourceChecks: readonly Behaviour[] = [
   }),
 ];
 
-const strict = { fieldValidation: 'Strict', fieldManager: 'lab', force: 'true' };
+const strictApplyQuery = { fieldValidation: 'Strict', fieldManager: 'lab', force: 'true' };
 
 function applyStrictly(lab: Lab, name: string, body: object | string): Promise<ApiObject> {
   const header = { apiVersion: `${groupOf(lab)}/v1`, kind: 'Lab' };
   const manifest = typeof body === 'string' ? body : { ...header, metadata: { name }, ...body };
-  return lab.patch('labs', name, manifest, { type: 'apply', query: strict });
+  return lab.patch('labs', name, manifest, { type: 'apply', query: strictApplyQuery });
 }
 
 /** Builds the JSON as text, so that `spec` can add duplicate keys. */
@@ -116,7 +116,7 @@ function buildDeploymentJson(metadata: object, spec: string): string {
   return `${header.slice(0, -1)},"spec":{${spec}${specJson.slice(1)}}`;
 }
 
-export const strictness: readonly Behaviour[] = [
+export const fieldValidationChecks: readonly Behaviour[] = [
   check('strict apply takes any field without a schema', async (lab) => {
     await installCrd(lab, [{ name: 'v1' }]);
     expect(await applyStrictly(lab, 'one', { spec: { any: 'thing' } }), { spec: { any: 'thing' } });

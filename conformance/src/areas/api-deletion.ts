@@ -4,13 +4,13 @@
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
-import { idleContainer, template, workload } from '../samples.js';
+import { idleContainer, podTemplate, makeWorkload } from '../samples.js';
 import type { ApiObject } from '../thing.js';
 import { testCondition } from '../verbs.js';
 
 const check = checkFactoryFor('api-machinery');
 /** No scheduler picks up these pods, so the check needs no node. */
-const unscheduled = { schedulerName: 'none' };
+const unscheduledSpec = { schedulerName: 'none' };
 const appSelector = 'app=web';
 
 function hasLength(count: number) {
@@ -20,21 +20,21 @@ function hasLength(count: number) {
 async function createController(lab: Lab, name = 'web', replicas = 2): Promise<ApiObject> {
   const controller = await lab.create('replicationcontrollers', {
     metadata: { name },
-    spec: { replicas, selector: { app: name }, template: template(name, unscheduled) },
+    spec: { replicas, selector: { app: name }, template: podTemplate(name, unscheduledSpec) },
   });
   await lab.untilList('pods', `app=${name}`, hasLength(replicas));
   return controller;
 }
 
 async function createDeployment(lab: Lab): Promise<void> {
-  const { spec } = workload('web', { replicas: 2 }, unscheduled);
+  const { spec } = makeWorkload('web', { replicas: 2 }, unscheduledSpec);
   await lab.create('deployments', { metadata: { name: 'web' }, spec });
   await lab.untilList('pods', appSelector, hasLength(2));
 }
 
 async function createPod(lab: Lab, name: string, ownerReferences: object[] = [], finalizers: string[] = []) {
   const { spec } = {
-    spec: { ...unscheduled, terminationGracePeriodSeconds: 0, containers: [idleContainer] },
+    spec: { ...unscheduledSpec, terminationGracePeriodSeconds: 0, containers: [idleContainer] },
   };
   return lab.create('pods', {
     metadata: { name, labels: { app: 'web' }, ownerReferences, finalizers },
@@ -158,7 +158,7 @@ export const namespaceChecks: readonly Behaviour[] = [
   }),
   check('a namespace that is made again has no pods', (lab) =>
     checkNamespaceEmptied(lab, 'pods', {
-      spec: { ...unscheduled, terminationGracePeriodSeconds: 0, containers: [idleContainer] },
+      spec: { ...unscheduledSpec, terminationGracePeriodSeconds: 0, containers: [idleContainer] },
     }),
   ),
   check('a namespace that is made again has no Services', (lab) =>

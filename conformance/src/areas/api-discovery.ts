@@ -6,8 +6,8 @@ import { installCrd, groupOf } from '../custom.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { resourceOf } from '../resources.js';
-import { template } from '../samples.js';
-import type { ThingList } from '../thing.js';
+import { podTemplate } from '../samples.js';
+import type { ApiObjectList } from '../thing.js';
 
 const check = checkFactoryFor('api-machinery');
 const aggregatedAccept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
@@ -45,14 +45,14 @@ async function checkCrdIsDiscovered(lab: Lab, accept: string): Promise<void> {
 const clientAccept = `${aggregatedAccept},application/json;g=apidiscovery.k8s.io;v=v2beta1;as=APIGroupDiscoveryList,application/json`;
 
 /** Follows the continue tokens, and returns all pages of a list. */
-async function listPages(lab: Lab, plural: string, limit: number): Promise<ThingList[]> {
-  const pages: ThingList[] = [];
-  let token: string | undefined;
+async function listPages(lab: Lab, plural: string, limit: number): Promise<ApiObjectList[]> {
+  const pages: ApiObjectList[] = [];
+  let continueToken: string | undefined;
   do {
-    const page = await lab.list(plural, { limit, continue: token });
+    const page = await lab.list(plural, { limit, continue: continueToken });
     pages.push(page);
-    token = page.metadata.continue;
-  } while (token);
+    continueToken = page.metadata.continue;
+  } while (continueToken);
   return pages;
 }
 
@@ -122,7 +122,7 @@ export const discoveryChecks: readonly Behaviour[] = [
       await Promise.all(
         names
           .slice(batchStart, batchStart + 20)
-          .map((name) => lab.create('podtemplates', { metadata: { name }, template: template('one') })),
+          .map((name) => lab.create('podtemplates', { metadata: { name }, template: podTemplate('one') })),
       );
     const pages = await listPages(lab, 'podtemplates', 17);
     const [firstPage] = pages;
@@ -144,7 +144,7 @@ export const discoveryChecks: readonly Behaviour[] = [
     async (lab) => {
       const names = ['a', 'b', 'c', 'd'];
       for (const name of names)
-        await lab.create('podtemplates', { metadata: { name }, template: template('one') });
+        await lab.create('podtemplates', { metadata: { name }, template: podTemplate('one') });
       const path = lab.path('podtemplates');
       const firstPage = await lab.list('podtemplates', { limit: 1 });
       const oldToken = firstPage.metadata.continue;

@@ -4,7 +4,7 @@
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
-import { workload } from '../samples.js';
+import { makeWorkload } from '../samples.js';
 import type { Manifest } from '../thing.js';
 
 const check = checkFactoryFor('api-machinery');
@@ -12,7 +12,7 @@ const check = checkFactoryFor('api-machinery');
 const deploymentCreateRule = { apiGroups: ['apps'], apiVersions: ['v1'], operations: ['CREATE'], resources: ['deployments'] };
 
 function makeDeployment(name: string, replicas: number): Manifest {
-  const { spec } = workload('web', { replicas }, { schedulerName: 'none' });
+  const { spec } = makeWorkload('web', { replicas }, { schedulerName: 'none' });
   return { metadata: { name }, spec };
 }
 
@@ -63,7 +63,7 @@ async function checkMutation(lab: Lab, expression: string, pattern: object): Pro
 }
 
 /** A webhook configuration whose rules match no existing resource, so that the webhook is never called. */
-function webhook(lab: Lab, matchConditions: object[]): Manifest {
+function makeWebhookConfig(lab: Lab, matchConditions: object[]): Manifest {
   return {
     webhooks: [
       {
@@ -88,14 +88,14 @@ const matchConditionChecks = webhookKinds.flatMap((kind) => [
     const plural = `${kind}webhookconfigurations`;
     const initialConditions = [{ name: 'first', expression: "object.metadata.name != 'a'" }];
     const updatedConditions = [...initialConditions, { name: 'second', expression: "request.operation == 'CREATE'" }];
-    await lab.create(plural, webhook(lab, initialConditions));
+    await lab.create(plural, makeWebhookConfig(lab, initialConditions));
     expect(await lab.read(plural), { webhooks: [{ matchConditions: initialConditions }] });
-    await lab.replace(plural, lab.id, (current) => ({ ...current, ...webhook(lab, updatedConditions) }));
+    await lab.replace(plural, lab.id, (current) => ({ ...current, ...makeWebhookConfig(lab, updatedConditions) }));
     expect(await lab.read(plural), { webhooks: [{ matchConditions: updatedConditions }] });
   }),
   check(`${kind} webhooks with a matchCondition that does not compile are refused`, async (lab) => {
     const invalidConditions = [{ name: 'bad', expression: '... [] bad expression' }];
-    const request = lab.create(`${kind}webhookconfigurations`, webhook(lab, invalidConditions));
+    const request = lab.create(`${kind}webhookconfigurations`, makeWebhookConfig(lab, invalidConditions));
     await lab.expectRejected(422, /compilation failed/, request);
   }),
 ]);

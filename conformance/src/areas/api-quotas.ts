@@ -5,7 +5,7 @@ import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
-import { idleContainer, sample, workload } from '../samples.js';
+import { idleContainer, sampleFor, makeWorkload } from '../samples.js';
 import type { Manifest } from '../thing.js';
 
 const check = checkFactoryFor('api-machinery');
@@ -41,7 +41,7 @@ async function checkCounted(lab: Lab, resource: string, plural: string, hard = '
   await createQuota(lab, { [resource]: hard });
   const initialQuota = await lab.until('resourcequotas', 'quota', { status: { used: { [resource]: /./ } } });
   const initialUsage = Number(valueAt(initialQuota.status, 'used', resource));
-  await lab.create(plural, await sample(plural).makeManifest(lab));
+  await lab.create(plural, await sampleFor(plural).makeManifest(lab));
   await untilUsed(lab, { [resource]: String(initialUsage + 1) });
   await lab.remove(plural);
   await untilUsed(lab, { [resource]: String(initialUsage) });
@@ -186,7 +186,7 @@ export const quotaChecks: readonly Behaviour[] = [
   check('a ReplicationController tells that a quota stops it', async (lab) => {
     await createQuota(lab, { pods: '2' });
     await untilUsed(lab, { pods: '0' });
-    const { spec } = workload('few', {}, { schedulerName: 'none' });
+    const { spec } = makeWorkload('few', {}, { schedulerName: 'none' });
     const { template } = propertiesOf(spec);
     await lab.create('replicationcontrollers', {
       metadata: { name: 'few' },

@@ -16,7 +16,7 @@ async function setStep(lab: Lab, name: string, value: number): Promise<string> {
 
 const labelSelector = 'group in (a, b)';
 
-export const watches: readonly Behaviour[] = [
+export const watchChecks: readonly Behaviour[] = [
   check('a watch goes on from the last event seen', async (lab) => {
     const firstWatch = await lab.watch('configmaps', { labelSelector });
     await createConfigMap(lab, 'one');
@@ -77,12 +77,12 @@ export const watches: readonly Behaviour[] = [
   }),
   check('watches from different versions tell the same order', async (lab) => {
     const firstWatch = await lab.watch('configmaps', { labelSelector });
-    const work = async (name: string) => {
+    const createUpdateDelete = async (name: string) => {
       await createConfigMap(lab, name);
       for (let value = 1; value < 6; value += 1) await setStep(lab, name, value);
       await lab.remove('configmaps', name);
     };
-    await Promise.all(['one', 'two', 'three'].map(work));
+    await Promise.all(['one', 'two', 'three'].map(createUpdateDelete));
     await createConfigMap(lab, 'last');
     const lastEvent = { type: 'ADDED', object: { metadata: { name: 'last' } } };
     await firstWatch.until(lastEvent);

@@ -74,27 +74,27 @@ const configurationChecks = (['mutating', 'validating'] as const).flatMap((kind)
   ];
 });
 
-const slowMs = 2_500;
+const webhookDelayMs = 2_500;
 
 /**
  * Creates a ConfigMap while a webhook takes 2.5 s, and returns whether the request succeeded and how long it
  * took.
  */
 async function createWithSlowWebhook(lab: Lab, timeoutSeconds: number | undefined, failurePolicy: string) {
-  const slow = async (): Promise<Verdict> => {
-    await lab.sleep(slowMs);
+  const respondSlowly = async (): Promise<Verdict> => {
+    await lab.sleep(webhookDelayMs);
     return {};
   };
   const name = `${lab.id}-${timeoutSeconds}-${failurePolicy.toLowerCase()}`;
   const extraFields = { failurePolicy, ...(timeoutSeconds === undefined ? {} : { timeoutSeconds }) };
-  await installWebhooks(lab, 'validating', [{ respond: slow, extraFields }], { name });
-  const startedMs = performance.now();
+  await installWebhooks(lab, 'validating', [{ respond: respondSlowly, extraFields }], { name });
+  const startedAtMs = performance.now();
   const isMade = await createConfigMap(lab, name).then(
     () => true,
     () => false,
   );
   await lab.remove('validatingwebhookconfigurations', name);
-  return { isMade, tookMs: performance.now() - startedMs };
+  return { isMade, tookMs: performance.now() - startedAtMs };
 }
 
 function makePod(name: string) {
@@ -128,9 +128,9 @@ const denialChecks: readonly Behaviour[] = [
     await lab.remove('labs', 'two');
   }),
   check('webhooks refuse pods and ConfigMaps, but not of other namespaces', async (lab) => {
-    const respond = async ({ name, object: sent }: AdmissionRequest): Promise<Verdict> => {
+    const respond = async ({ name, object: sentObject }: AdmissionRequest): Promise<Verdict> => {
       if (name === 'hangs') await lab.sleep(3_000);
-      return name?.startsWith('bad') || propertiesOf(sent?.data).bad === 'yes' ? refuse() : {};
+      return name?.startsWith('bad') || propertiesOf(sentObject?.data).bad === 'yes' ? refuse() : {};
     };
     const resources = ['/v1/pods', '/v1/configmaps'];
     const operations = ['CREATE', 'UPDATE'];
@@ -169,19 +169,19 @@ const denialChecks: readonly Behaviour[] = [
   check('webhooks have time until their timeout', async (lab) => {
     expect(await createWithSlowWebhook(lab, 1, 'Fail'), {
       isMade: false,
-      tookMs: (ms: number) => ms < slowMs,
+      tookMs: (ms: number) => ms < webhookDelayMs,
     });
     expect(await createWithSlowWebhook(lab, 1, 'Ignore'), {
       isMade: true,
-      tookMs: (ms: number) => ms < slowMs,
+      tookMs: (ms: number) => ms < webhookDelayMs,
     });
     expect(await createWithSlowWebhook(lab, 10, 'Fail'), {
       isMade: true,
-      tookMs: (ms: number) => ms >= slowMs,
+      tookMs: (ms: number) => ms >= webhookDelayMs,
     });
     expect(await createWithSlowWebhook(lab, undefined, 'Fail'), {
       isMade: true,
-      tookMs: (ms: number) => ms >= slowMs,
+      tookMs: (ms: number) => ms >= webhookDelayMs,
     });
   }),
   check('webhook configurations are exempt from webhooks', async (lab) => {
@@ -222,12 +222,12 @@ function isErrorCode(code: unknown): boolean {
   return typeof code === 'number' && code >= 400;
 }
 
-const string = { type: 'string' };
+const stringSchema = { type: 'string' };
 
 const mutationChecks: readonly Behaviour[] = [
   check('a second webhook sees the changes of the first', async (lab) => {
-    const respondSecond = ({ object: sent }: AdmissionRequest): Verdict =>
-      propertiesOf(sent?.data).first === 'yes' ? patchAdding('/data/second', 'yes') : {};
+    const respondSecond = ({ object: sentObject }: AdmissionRequest): Verdict =>
+      propertiesOf(sentObject?.data).first === 'yes' ? patchAdding('/data/second', 'yes') : {};
     await installWebhooks(lab, 'mutating', [
       { name: 'first', respond: () => patchAdding('/data/first', 'yes') },
       { name: 'second', respond: respondSecond },
@@ -246,19 +246,19 @@ const mutationChecks: readonly Behaviour[] = [
     const resources = [`${groupOf(lab)}/v1/labs`, `${groupOf(lab)}/v2/labs`];
     const operations = ['CREATE', 'UPDATE'];
     await installWebhooks(lab, 'mutating', [{ respond: () => patchAdding('/hooked', 'yes'), resources, operations }]);
-    const storage = (index: number, value: boolean) => ({
+    const setStorage = (index: number, value: boolean) => ({
       op: 'replace',
       path: `/spec/versions/${index}/storage`,
       value,
     });
-    const patch = [storage(0, false), storage(1, true)];
+    const patch = [setStorage(0, false), setStorage(1, true)];
     await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
     expect(await lab.patch('labs', 'old', { size: 1 }), { size: 1, hooked: 'yes' });
     useVersion(lab, 'v2');
     expect(await lab.read('labs', 'old'), { apiVersion: `${groupOf(lab)}/v2`, size: 1, hooked: 'yes' });
   }),
   check('fields that webhooks add are pruned by the schema', async (lab) => {
-    await installCrd(lab, [{ name: 'v1', schema: objectSchema({ known: string }) }]);
+    await installCrd(lab, [{ name: 'v1', schema: objectSchema({ known: stringSchema }) }]);
     const resources = [`${groupOf(lab)}/v1/labs`];
     await installWebhooks(lab, 'mutating', [
       { name: 'first', respond: () => patchAdding('/known', 'yes'), resources },
@@ -310,27 +310,27 @@ function startConversionWebhook(lab: Lab): object {
   return { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
 }
 
-function twoVersions(more: object = {}, v2Fields: object = {}) {
-  const v1Version = { name: 'v1', schema: objectSchema({ size: string }), ...more };
-  return [v1Version, { name: 'v2', schema: objectSchema({ spec: objectSchema({ size: string }) }), ...v2Fields }];
+function makeTwoVersions(more: object = {}, v2Fields: object = {}) {
+  const v1Version = { name: 'v1', schema: objectSchema({ size: stringSchema }), ...more };
+  return [v1Version, { name: 'v2', schema: objectSchema({ spec: objectSchema({ size: stringSchema }) }), ...v2Fields }];
 }
 
 const conversionChecks: readonly Behaviour[] = [
   check('a custom resource is converted by a webhook', async (lab) => {
-    await installCrd(lab, twoVersions(), { conversion: startConversionWebhook(lab) });
+    await installCrd(lab, makeTwoVersions(), { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { size: 'big' });
     useVersion(lab, 'v2');
     expect(await lab.read('labs'), { apiVersion: `${groupOf(lab)}/v2`, spec: { size: 'big' }, size: absent });
   }),
   check('a list of both stored versions is converted by a webhook', async (lab) => {
-    const crd = await installCrd(lab, twoVersions(), { conversion: startConversionWebhook(lab) });
+    const crd = await installCrd(lab, makeTwoVersions(), { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { metadata: { name: 'one' }, size: 'one' });
-    const storage = (index: number, value: boolean) => ({
+    const setStorage = (index: number, value: boolean) => ({
       op: 'replace',
       path: `/spec/versions/${index}/storage`,
       value,
     });
-    const patch = [storage(0, false), storage(1, true)];
+    const patch = [setStorage(0, false), setStorage(1, true)];
     await lab.patch('customresourcedefinitions', crd.metadata.name, patch, { type: 'json' });
     useVersion(lab, 'v2');
     await lab.create('labs', { metadata: { name: 'two' }, spec: { size: 'two' } });
@@ -340,7 +340,7 @@ const conversionChecks: readonly Behaviour[] = [
   }),
   check('fields of converted custom resources can be selected by', async (lab) => {
     const selectableBy = (jsonPath: string) => ({ selectableFields: [{ jsonPath }] });
-    const versions = twoVersions(selectableBy('.size'), selectableBy('.spec.size'));
+    const versions = makeTwoVersions(selectableBy('.size'), selectableBy('.spec.size'));
     await installCrd(lab, versions, { conversion: startConversionWebhook(lab) });
     await lab.create('labs', { metadata: { name: 'one' }, size: 'big' });
     await lab.create('labs', { metadata: { name: 'two' }, size: 'small' });
@@ -356,7 +356,7 @@ const conversionChecks: readonly Behaviour[] = [
   }),
 ];
 
-export const webhooks: readonly Behaviour[] = [
+export const webhookChecks: readonly Behaviour[] = [
   ...configurationChecks,
   ...denialChecks,
   ...mutationChecks,

@@ -4,7 +4,7 @@
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
-import { idleContainer, template, workload } from '../samples.js';
+import { idleContainer, podTemplate, makeWorkload } from '../samples.js';
 import type { ApiObject, Manifest } from '../thing.js';
 import { checkStatus, testStatus } from '../verbs.js';
 
@@ -12,7 +12,7 @@ const check = checkFactoryFor('apps');
 const needs = ['nodes'] as const;
 const withNodes = { needs };
 /** Pods are stored and stay Pending, so that the check needs no node. */
-const unscheduled = { schedulerName: 'none' };
+const unscheduledSpec = { schedulerName: 'none' };
 const missingImage = { containers: [{ name: 'main', image: 'lab.invalid/none:1' }] };
 
 function hasLength(expectedLength: number) {
@@ -22,7 +22,7 @@ function hasLength(expectedLength: number) {
 function createWorkload(lab: Lab, plural: string, spec: object = {}, podSpec: object = {}): Promise<ApiObject> {
   return lab.create(plural, {
     metadata: { name: 'web', labels: { lab: lab.id } },
-    ...workload('web', spec, podSpec),
+    ...makeWorkload('web', spec, podSpec),
   });
 }
 
@@ -35,10 +35,10 @@ function stepEnvPatch(value: string): object {
   return { containers: [{ name: 'main', env: [{ name: 'STEP', value }] }] };
 }
 
-function makeController(replicas: number, podSpec: object = unscheduled): Manifest {
+function makeController(replicas: number, podSpec: object = unscheduledSpec): Manifest {
   return {
     metadata: { name: 'web' },
-    spec: { replicas, selector: { app: 'web' }, template: template('web', podSpec) },
+    spec: { replicas, selector: { app: 'web' }, template: podTemplate('web', podSpec) },
   };
 }
 
@@ -56,7 +56,7 @@ async function checkScale(lab: Lab, plural: string): Promise<void> {
 
 /** A pod with the controller's labels is adopted; a pod that loses them is released and replaced. */
 async function checkAdoption(lab: Lab, plural: string, manifest: Manifest, shouldCheckRelease: boolean): Promise<void> {
-  const spec = { ...unscheduled, terminationGracePeriodSeconds: 0, containers: [idleContainer] };
+  const spec = { ...unscheduledSpec, terminationGracePeriodSeconds: 0, containers: [idleContainer] };
   await lab.create('pods', { metadata: { name: 'orphan', labels: { app: 'web' } }, spec });
   const { metadata } = await lab.create(plural, manifest);
   const ownedPod = { metadata: { ownerReferences: [{ uid: metadata.uid, controller: true }] } };
@@ -70,11 +70,11 @@ async function checkAdoption(lab: Lab, plural: string, manifest: Manifest, shoul
 
 export const replicaChecks: readonly Behaviour[] = [
   check('Deployments are scaled at /scale', async (lab) => {
-    await createWorkload(lab, 'deployments', { replicas: 1 }, unscheduled);
+    await createWorkload(lab, 'deployments', { replicas: 1 }, unscheduledSpec);
     await checkScale(lab, 'deployments');
   }),
   check('ReplicaSets are scaled at /scale', async (lab) => {
-    await createWorkload(lab, 'replicasets', { replicas: 1 }, unscheduled);
+    await createWorkload(lab, 'replicasets', { replicas: 1 }, unscheduledSpec);
     await checkScale(lab, 'replicasets');
   }),
   check('ReplicationControllers are scaled at /scale', async (lab) => {
@@ -83,14 +83,14 @@ export const replicaChecks: readonly Behaviour[] = [
   }),
   check('StatefulSets are scaled at /scale', async (lab) => {
     const spec = { replicas: 1, serviceName: 'web', podManagementPolicy: 'Parallel' };
-    await createWorkload(lab, 'statefulsets', spec, unscheduled);
+    await createWorkload(lab, 'statefulsets', spec, unscheduledSpec);
     await checkScale(lab, 'statefulsets');
   }),
   check('ReplicaSets adopt and release pods', (lab) =>
     checkAdoption(
       lab,
       'replicasets',
-      { metadata: { name: 'web' }, ...workload('web', { replicas: 1 }, unscheduled) },
+      { metadata: { name: 'web' }, ...makeWorkload('web', { replicas: 1 }, unscheduledSpec) },
       true,
     ),
   ),
@@ -101,7 +101,7 @@ export const replicaChecks: readonly Behaviour[] = [
     checkAdoption(lab, 'replicationcontrollers', makeController(1), true),
   ),
   check('ReplicaSets take a patch of replicas, labels and template', async (lab) => {
-    await createWorkload(lab, 'replicasets', { replicas: 1 }, unscheduled);
+    await createWorkload(lab, 'replicasets', { replicas: 1 }, unscheduledSpec);
     const change = { metadata: { labels: { step: 'two' } }, spec: { replicas: 2 } };
     await lab.patch('replicasets', 'web', change, { type: 'strategic' });
     await setTemplate(lab, 'replicasets', stepEnvPatch('two'));
@@ -173,7 +173,7 @@ export const deploymentChecks: readonly Behaviour[] = [
       const annotations = { 'deployment.kubernetes.io/revision': revision };
       await lab.create('replicasets', {
         metadata: { name: 'old', labels: { app: 'web' }, annotations },
-        ...workload('web', { replicas: 1 }),
+        ...makeWorkload('web', { replicas: 1 }),
       });
       const containers = [{ ...idleContainer, env: [{ name: 'STEP', value: 'one' }] }];
       await createWorkload(lab, 'deployments', { replicas: 1 }, { containers });

@@ -5,7 +5,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
-import { busybox, template } from '../samples.js';
+import { busybox, podTemplate } from '../samples.js';
 import type { ApiObject, Manifest } from '../thing.js';
 import { checkStatus, testStatus } from '../verbs.js';
 
@@ -16,7 +16,7 @@ function makeJob(script: string, spec: object = {}, podSpec: object = {}): Manif
   const containers = [{ name: 'main', image: busybox, command: ['sh', '-c', script] }];
   return {
     metadata: { name: 'job' },
-    spec: { template: template('job', { restartPolicy: 'Never', containers, ...podSpec }), ...spec },
+    spec: { template: podTemplate('job', { restartPolicy: 'Never', containers, ...podSpec }), ...spec },
   };
 }
 
@@ -49,8 +49,8 @@ const exitCodePolicy = (action: string, values = [3]) => ({
 
 async function checkSuccessPolicy(lab: Lab, rule: object, script = exitOnlyIndexZero): Promise<void> {
   await createIndexedJob(lab, script, 2, { successPolicy: { rules: [rule] } });
-  const status = await untilJobStatus(lab, finishedStatus('Complete', 'SuccessPolicy'));
-  expect(fieldAt(status, 'status.conditions'), including({ type: 'SuccessCriteriaMet', reason: 'SuccessPolicy' }));
+  const completedJob = await untilJobStatus(lab, finishedStatus('Complete', 'SuccessPolicy'));
+  expect(fieldAt(completedJob, 'status.conditions'), including({ type: 'SuccessCriteriaMet', reason: 'SuccessPolicy' }));
   await lab.untilList(
     'pods',
     'app=job',
@@ -156,13 +156,13 @@ export const jobChecks: readonly Behaviour[] = [
   }),
   check('a container is restarted in its pod until it succeeds', async (lab) => {
     const script = 'if test -e /lab/tried; then exit 0; fi; touch /lab/tried; exit 1';
-    const volumes = { volumes: [{ name: 'lab', emptyDir: {} }], restartPolicy: 'OnFailure' };
+    const podSpec = { volumes: [{ name: 'lab', emptyDir: {} }], restartPolicy: 'OnFailure' };
     // The path is a separate argument, because the process runtime maps only whole arguments to volumes.
     const command = ['sh', '-c', script.replaceAll('/lab/tried', '"$0"'), '/lab/tried'];
     const containers = [
       { name: 'main', image: busybox, command, volumeMounts: [{ name: 'lab', mountPath: '/lab' }] },
     ];
-    await lab.create('jobs', makeJob('', {}, { ...volumes, containers }));
+    await lab.create('jobs', makeJob('', {}, { ...podSpec, containers }));
     await untilJobStatus(lab, { ...finishedStatus('Complete'), succeeded: 1 });
     const [pod] = (await lab.list('pods')).items;
     expect(fieldAt(pod, 'status.containerStatuses.0.restartCount'), 1);

@@ -6,7 +6,7 @@ import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
-import { busybox, workload } from '../samples.js';
+import { busybox, makeWorkload } from '../samples.js';
 import type { ApiObject } from '../thing.js';
 import { startServer } from './network.js';
 
@@ -34,7 +34,7 @@ const fileReadinessSpec = {
 function createStatefulSet(lab: Lab, spec: object = {}, podSpec: object = {}): Promise<ApiObject> {
   return lab.create('statefulsets', {
     metadata: { name: 'web', labels: { lab: lab.id } },
-    ...workload('web', { serviceName: 'web', replicas: 3, ...spec }, podSpec),
+    ...makeWorkload('web', { serviceName: 'web', replicas: 3, ...spec }, podSpec),
   });
 }
 
@@ -57,7 +57,7 @@ function setStep(lab: Lab, value: string | null, extraFields: object = {}): Prom
   return lab.patch('statefulsets', 'web', { spec: { template: { metadata: { annotations } }, ...extraFields } });
 }
 
-async function stepsOf(lab: Lab): Promise<unknown[]> {
+async function readPodSteps(lab: Lab): Promise<unknown[]> {
   const steps: unknown[] = [];
   for (const index of [0, 1, 2])
     steps.push((await lab.read('pods', `web-${index}`)).metadata.annotations?.step);
@@ -67,7 +67,7 @@ async function stepsOf(lab: Lab): Promise<unknown[]> {
 async function untilSteps(lab: Lab, expectedSteps: readonly unknown[]): Promise<void> {
   await lab.wait(
     async () => {
-      const steps = await stepsOf(lab);
+      const steps = await readPodSteps(lab);
       return steps.every((step, index) => step === expectedSteps[index])
         ? undefined
         : `are ${steps.map(String).join(', ')}`;
@@ -136,7 +136,7 @@ const statefulSetChecks: readonly Behaviour[] = [
     await lab.remove('pods', 'web-0');
     await lab.sleep(300);
     await untilReady(3)(lab);
-    expect(await stepsOf(lab), [absent, absent, 'two'], 'after a deletion');
+    expect(await readPodSteps(lab), [absent, absent, 'two'], 'after a deletion');
     await lab.patch('statefulsets', 'web', { spec: updateStrategy(0) });
     await untilSteps(lab, ['two', 'two', 'two']);
   }),
@@ -214,11 +214,11 @@ const proxyChecks = (['replicasets', 'replicationcontrollers'] as const).map((pl
       const { spec } = await startServer(lab, 'model', { app: 'model' });
       const container = propertiesOf(valueAt(spec, 'containers', 0));
       const env = [{ name: 'NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }];
-      const { volumeMounts: _, ...withoutMounts } = container;
-      const manifest = workload(
+      const { volumeMounts: _, ...containerFields } = container;
+      const manifest = makeWorkload(
         'web',
         { replicas: 2 },
-        { containers: [{ ...withoutMounts, name: 'main', env }] },
+        { containers: [{ ...containerFields, name: 'main', env }] },
       );
       const selector = plural === 'replicasets' ? {} : { selector: { app: 'web' } };
       await lab.create(plural, {

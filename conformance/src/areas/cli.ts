@@ -11,7 +11,7 @@ import { kubectl, kubectlOutput, startKubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue, nslookupAddress } from '../match.js';
 import { createUnscheduledPod, runInPod, startPod, untilRunning } from '../pods.js';
-import { template } from '../samples.js';
+import { podTemplate } from '../samples.js';
 
 const baseCheck = checkFactoryFor('cli');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['kubectl'] });
@@ -19,7 +19,7 @@ const checkOnNodes = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['kubectl', 'nodes'] });
 
 function createController(lab: Lab, replicas: number, podSpec: object = {}) {
-  const spec = { replicas, selector: { app: 'web' }, template: template('web', podSpec) };
+  const spec = { replicas, selector: { app: 'web' }, template: podTemplate('web', podSpec) };
   return lab.create('replicationcontrollers', { metadata: { name: 'web', labels: { app: 'web' } }, spec });
 }
 
@@ -45,7 +45,7 @@ async function checkProxy(
     child.on('close', (code) => reject(new Error(`kubectl proxy ended with ${code}`)));
   });
   const text = await new Promise<string>((resolve, reject) => {
-    const sent = request({ path: '/api/', agent: false, ...parseAddress(line) }, (response) => {
+    const clientRequest = request({ path: '/api/', agent: false, ...parseAddress(line) }, (response) => {
       let body = '';
       response.setEncoding('utf8');
       response.on('data', (chunk) => {
@@ -53,8 +53,8 @@ async function checkProxy(
       });
       response.on('end', () => resolve(body));
     });
-    sent.on('error', reject);
-    sent.end();
+    clientRequest.on('error', reject);
+    clientRequest.end();
   });
   expect(JSON.parse(text), { kind: 'APIVersions', versions: ['v1'] });
 }
@@ -193,7 +193,7 @@ export const cliChecks: readonly Behaviour[] = [
   ),
   checkOnNodes('kubectl makes and ends a controller with two pods', async (lab) => {
     await lab.until('serviceaccounts', 'default', {});
-    const spec = { replicas: 2, selector: { app: 'web' }, template: template('web') };
+    const spec = { replicas: 2, selector: { app: 'web' }, template: podTemplate('web') };
     const manifest = { apiVersion: 'v1', kind: 'ReplicationController', metadata: { name: 'web' }, spec };
     await kubectlOutput(lab, ['create', '-f', '-'], manifest);
     await lab.untilList('pods', 'app=web', runningPods(2));

@@ -1,10 +1,10 @@
 import { checkFactoryFor, type Behaviour, type BehaviourOptions } from '../contract.js';
-import { sample } from '../samples.js';
+import { sampleFor } from '../samples.js';
 import { checkDeleteCollection, checkEveryVerb } from '../verbs.js';
 
 type CheckCase = readonly [area: string, plural: string, title: string, options?: BehaviourOptions];
 
-const withEveryVerb: readonly CheckCase[] = [
+const everyVerbCases: readonly CheckCase[] = [
   ['api-machinery', 'flowschemas', 'FlowSchemas support all verbs, and conditions at /status'],
   [
     'api-machinery',
@@ -71,7 +71,7 @@ const withEveryVerb: readonly CheckCase[] = [
   ['storage', 'persistentvolumeclaims', 'PersistentVolumeClaims support all verbs'],
 ];
 
-const withDeletion: readonly CheckCase[] = [
+const deleteCollectionCases: readonly CheckCase[] = [
   ['apps', 'daemonsets', 'DaemonSets are deleted together by label'],
   ['apps', 'poddisruptionbudgets', 'PodDisruptionBudgets are deleted together by label'],
   ['apps', 'replicasets', 'ReplicaSets are deleted together by label'],
@@ -84,12 +84,12 @@ const withDeletion: readonly CheckCase[] = [
 
 function buildChecks(cases: readonly CheckCase[], check: typeof checkEveryVerb): Behaviour[] {
   return cases.map(([area, plural, title, options]) =>
-    checkFactoryFor(area)(title, (lab) => check(lab, sample(plural)), options),
+    checkFactoryFor(area)(title, (lab) => check(lab, sampleFor(plural)), options),
   );
 }
 
 /** Table-driven conformance checks, which send the same sequence of API requests for each kind. */
 export const collectionChecks: readonly Behaviour[] = [
-  ...buildChecks(withEveryVerb, checkEveryVerb),
-  ...buildChecks(withDeletion, checkDeleteCollection),
+  ...buildChecks(everyVerbCases, checkEveryVerb),
+  ...buildChecks(deleteCollectionCases, checkDeleteCollection),
 ];

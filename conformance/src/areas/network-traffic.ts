@@ -19,7 +19,7 @@ const udpEchoScript = `const socket = require('dgram').createSocket('udp4');
 socket.on('message', (_, from) => socket.send(process.env.NAME, from.port, from.address));
 socket.bind(8080, process.env.POD_IP, () => console.log('listens'));`;
 
-async function startEcho(lab: Lab, name: string, spec: object, portFields: object = {}): Promise<ApiObject> {
+async function startUdpServer(lab: Lab, name: string, spec: object, portFields: object = {}): Promise<ApiObject> {
   const env = [{ name: 'NAME', value: name }];
   const ports = [{ containerPort: 8_080, protocol: 'UDP', ...portFields }];
   await startPod(lab, {
@@ -34,14 +34,14 @@ async function startEcho(lab: Lab, name: string, spec: object, portFields: objec
  * Sends datagrams from a pod until one gets a response. Returns that response, or the string 'nothing' after
  * 5 s.
  */
-async function queryUdp(lab: Lab, clientName: string, to: string, spec: object = {}): Promise<string> {
+async function queryUdp(lab: Lab, clientName: string, destination: string, spec: object = {}): Promise<string> {
   const script = `const [host, port] = process.argv[1].split(':');
 const socket = require('dgram').createSocket('udp4');
 const end = (text) => { console.log(text); process.exit(0); };
 socket.on('message', (text) => end(String(text))).on('error', () => {});
 setInterval(() => socket.send('?', Number(port), host, () => {}), 200);
 setTimeout(end, 5000, 'nothing');`;
-  const container = { ...nodeJsContainer, args: ['-e', script, to] };
+  const container = { ...nodeJsContainer, args: ['-e', script, destination] };
   return (await runInPod(lab, [], { name: clientName, container, spec })).trim();
 }
 
@@ -67,7 +67,7 @@ async function checkReachesEveryNode(lab: Lab, protocol: 'HTTP' | 'UDP', extraCl
   const checkNode = async ({ metadata }: ApiObject, index: number) => {
     const [name, clientName, spec] = [`server-${index}`, `client-${index}`, { nodeName: metadata.name }];
     if (protocol === 'UDP') {
-      const ip = fieldAt(await startEcho(lab, name, spec), 'status.podIP');
+      const ip = fieldAt(await startUdpServer(lab, name, spec), 'status.podIP');
       expect(await queryUdp(lab, clientName, `${ip}:8080`, clientSpec), name);
     } else {
       const ip = fieldAt(await startServer(lab, name, { app: name }, spec), 'status.podIP');
@@ -88,7 +88,7 @@ async function checkSharedHostPort(lab: Lab): Promise<void> {
   await Promise.all([
     startServer(lab, 'local', { app: 'local' }, spec, portAt('127.0.0.1')),
     startServer(lab, 'outer', { app: 'outer' }, spec, portAt(address)),
-    startEcho(lab, 'datagrams', spec, portAt(address)),
+    startUdpServer(lab, 'datagrams', spec, portAt(address)),
   ]);
   const hostClientSpec = { ...spec, ...hostNetwork };
   const [, , datagram] = await Promise.all([
@@ -120,16 +120,16 @@ async function checkTcpAndUdp(lab: Lab): Promise<void> {
     },
   });
   await untilRunning(lab, 'both');
-  const to = `${fieldAt(webService, 'spec.clusterIP')}:80`;
+  const destination = `${fieldAt(webService, 'spec.clusterIP')}:80`;
   const [datagram] = await Promise.all([
-    queryUdp(lab, 'first-client', to),
-    untilResponds(lab, `http://${to}/`, /^both/, 'second-client'),
+    queryUdp(lab, 'first-client', destination),
+    untilResponds(lab, `http://${destination}/`, /^both/, 'second-client'),
   ]);
   expect(datagram, 'both');
   await lab.patch('services', 'web', { spec: { ports: [makeServicePort('TCP')] } });
   await lab.sleep(1_000);
-  expect(await queryUdp(lab, 'third-client', to), 'nothing', 'without the port for datagrams');
-  await untilResponds(lab, `http://${to}/`, /^both/, 'fourth-client');
+  expect(await queryUdp(lab, 'third-client', destination), 'nothing', 'without the port for datagrams');
+  await untilResponds(lab, `http://${destination}/`, /^both/, 'fourth-client');
 }
 
 async function checkNamedPorts(lab: Lab): Promise<void> {
@@ -139,10 +139,10 @@ async function checkNamedPorts(lab: Lab): Promise<void> {
     startServer(lab, name, { side: 'server' }, {}, { name: port, containerPort });
   const pods = await Promise.all([startWithPort('first', 'one', 8_080), startWithPort('second', 'two', 8_081)]);
   const [firstPodIp, secondPodIp] = pods.map((pod) => fieldAt(pod, 'status.podIP'));
-  const subset = (ip: unknown, name: string, port: number) =>
+  const hasSubset = (ip: unknown, name: string, port: number) =>
     including({ addresses: [{ ip }], ports: [{ name, port }] });
-  await untilEndpoints(lab, subset(firstPodIp, 'one', 8_080));
-  await untilEndpoints(lab, subset(secondPodIp, 'two', 8_081));
+  await untilEndpoints(lab, hasSubset(firstPodIp, 'one', 8_080));
+  await untilEndpoints(lab, hasSubset(secondPodIp, 'two', 8_081));
   const ip = fieldAt(webService, 'spec.clusterIP');
   await Promise.all([
     untilResponds(lab, `http://${ip}:80/`, /^first 8080/, 'first-client'),
@@ -177,7 +177,7 @@ async function checkNodePorts(lab: Lab): Promise<void> {
   expect((await collectResponders(lab, firstNodeAddress, 'spread')).size, 2, 'pods without affinity');
 }
 
-export const traffic: readonly Behaviour[] = [
+export const trafficChecks: readonly Behaviour[] = [
   checkFactoryFor('architecture')(
     'two nodes take pods',
     async (lab) => {

@@ -6,7 +6,7 @@ import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue, including, nslookupAddress } from '../match.js';
 import { runInPod, startPod, untilRunning } from '../pods.js';
-import { sample } from '../samples.js';
+import { sampleFor } from '../samples.js';
 import type { ApiObject } from '../thing.js';
 import { checkDeleteCollection, checkStatus, testCondition } from '../verbs.js';
 
@@ -20,7 +20,7 @@ export function createService(lab: Lab, spec: object = {}, name = 'web'): Promis
   return lab.create('services', { metadata: { name }, spec: { ports: [{ port: 80 }], ...spec } });
 }
 
-const server = `const http = require('http'), os = require('os');
+const serverScript = `const http = require('http'), os = require('os');
 const answer = (port) => (request, response) => {
   let body = '';
   request.on('data', (chunk) => (body += chunk)).on('end', () => {
@@ -55,7 +55,7 @@ export async function startServer(
     container: {
       image: 'node:22-alpine',
       command: undefined,
-      args: ['-e', server],
+      args: ['-e', serverScript],
       ports: portsWith(port),
       env: [{ name: 'NAME', value: name }],
       readinessProbe: { httpGet: { port: 8_080, path: '/' }, periodSeconds: 1 },
@@ -98,12 +98,12 @@ const endpointChecks: readonly Behaviour[] = [
       (slice.endpoints as { addresses: string[] }[]).flatMap((endpoint) => endpoint.addresses),
     );
     const slicePorts = slices.flatMap((slice) => (slice.ports as { port: number }[]).map(({ port }) => port));
-    const sorted = (list: readonly unknown[] = []) => [...new Set(list.map(String))].sort();
-    expect(sorted(addresses), sorted(subset?.addresses.map(({ ip }) => ip)), 'addresses');
+    const sortUnique = (list: readonly unknown[] = []) => [...new Set(list.map(String))].sort();
+    expect(sortUnique(addresses), sortUnique(subset?.addresses.map(({ ip }) => ip)), 'addresses');
     const endpointPorts = (subsets as { ports: { port: number }[] }[]).flatMap((subset) =>
       subset.ports.map(({ port }) => port),
     );
-    expect(sorted(slicePorts), sorted(endpointPorts), 'ports');
+    expect(sortUnique(slicePorts), sortUnique(endpointPorts), 'ports');
   }),
   check('the API server has a Service', async (lab) => {
     const apiService = await lab.read('services', 'kubernetes', { namespace: 'default' });
@@ -163,10 +163,10 @@ const endpointChecks: readonly Behaviour[] = [
     await untilRunning(lab);
     const latenciesMs: number[] = [];
     for (let index = 0; index < 20; index += 1) {
-      const startedMs = performance.now();
+      const startedAtMs = performance.now();
       await createService(lab, { selector: { app: 'pod' } }, `web-${index}`);
       await untilEndpoints(lab, [{ addresses: [{}] }], `web-${index}`);
-      latenciesMs.push(performance.now() - startedMs);
+      latenciesMs.push(performance.now() - startedAtMs);
     }
     latenciesMs.sort((a, b) => a - b);
     expect(
@@ -219,7 +219,7 @@ async function checkProxy(lab: Lab, path: string): Promise<void> {
     }
 }
 
-const traffic: readonly Behaviour[] = [
+const routingChecks: readonly Behaviour[] = [
   baseCheck('slices made by hand lead to two pods', (lab) => checkManualSlices(lab, ['web', 'other']), {
     needs: ['nodes'],
     since: 34,
@@ -305,9 +305,9 @@ const sessionAffinityCheck = checkOnNodes('a Service keeps a client at one pod w
   expect((await collectResponders(lab, address, 'spread')).size, 2, 'pods without affinity');
 });
 
-async function checkTypeChange(lab: Lab, initialSpec: object, to: object, pattern: object): Promise<void> {
+async function checkTypeChange(lab: Lab, initialSpec: object, specChanges: object, pattern: object): Promise<void> {
   await createService(lab, { ...initialSpec, selector: { app: 'none' } });
-  const applyChange = (current: ApiObject) => ({ ...current, spec: { ...propertiesOf(current.spec), ...to } });
+  const applyChange = (current: ApiObject) => ({ ...current, spec: { ...propertiesOf(current.spec), ...specChanges } });
   expect(await lab.replace('services', 'web', applyChange), { spec: pattern });
 }
 
@@ -325,7 +325,7 @@ const serviceChecks: readonly Behaviour[] = [
     const expectedPattern = { status: { conditions: [{ type: testCondition.type }] } };
     expect(await lab.replace('services', 'web', applyChange, { sub: 'status' }), expectedPattern);
   }),
-  check('Endpoints are deleted together by label', (lab) => checkDeleteCollection(lab, sample('endpoints'))),
+  check('Endpoints are deleted together by label', (lab) => checkDeleteCollection(lab, sampleFor('endpoints'))),
   check('a Service gives its address back for an external name', (lab) =>
     checkTypeChange(lab, {}, { ...externalNameSpec, ...clearedClusterIp }, { ...externalNameSpec, clusterIP: (ip: unknown) => !ip }),
   ),
@@ -371,14 +371,14 @@ async function untilResolves(lab: Lab, name: string, expectedPattern: RegExp, cl
   }, 'DNS');
 }
 
-const withDns = (title: string, run: (lab: Lab) => Promise<void>) =>
+const checkWithDns = (title: string, run: (lab: Lab) => Promise<void>) =>
   baseCheck(title, run, { needs: ['nodes', 'DNS'] });
 
 const dnsChecks: readonly Behaviour[] = [
-  withDns("pods resolve the API server's name", (lab) =>
+  checkWithDns("pods resolve the API server's name", (lab) =>
     untilResolves(lab, 'kubernetes.default.svc.cluster.local', nslookupAddress),
   ),
-  withDns('pods resolve short names of Services', async (lab) => {
+  checkWithDns('pods resolve short names of Services', async (lab) => {
     const ip = String(fieldAt(await createService(lab), 'spec.clusterIP'));
     const suffixes = ['', `.${lab.id}`, `.${lab.id}.svc`];
     const script = suffixes.map((suffix) => `getent hosts web${suffix} || nslookup web${suffix}`).join('; ');
@@ -387,11 +387,11 @@ const dnsChecks: readonly Behaviour[] = [
       (text: string) => text.split(ip).length > suffixes.length,
     );
   }),
-  withDns('DNS resolves a Service to its address', async (lab) => {
+  checkWithDns('DNS resolves a Service to its address', async (lab) => {
     const ip = String(fieldAt(await createService(lab), 'spec.clusterIP'));
     await untilResolves(lab, `web.${lab.id}.svc.cluster.local`, new RegExp(ip.replaceAll('.', '\\.')));
   }),
-  withDns('an external name is an alias in DNS, and then an address', async (lab) => {
+  checkWithDns('an external name is an alias in DNS, and then an address', async (lab) => {
     await createService(lab, { type: 'ExternalName', externalName: 'kubernetes.default.svc.cluster.local' });
     const name = `web.${lab.id}.svc.cluster.local`;
     await untilResolves(lab, name, /kubernetes\.default/, 'alias');
@@ -403,7 +403,7 @@ const dnsChecks: readonly Behaviour[] = [
     await untilResolves(lab, name, new RegExp(ip.replaceAll('.', '\\.')), 'address');
   }),
   ...(['hostname', 'subdomain'] as const).map((part) =>
-    withDns(`a pod's ${part} is in DNS`, async (lab) => {
+    checkWithDns(`a pod's ${part} is in DNS`, async (lab) => {
       await createService(lab, { clusterIP: 'None', selector: { app: 'pod' } });
       await startPod(lab, { spec: { hostname: 'first', subdomain: 'web' } });
       const ip = String(fieldAt(await untilRunning(lab), 'status.podIP'));
@@ -442,7 +442,7 @@ const dnsFileChecks: readonly Behaviour[] = [
 export const networkChecks: readonly Behaviour[] = [
   ...endpointChecks,
   ...serviceChecks,
-  ...traffic,
+  ...routingChecks,
   sessionAffinityCheck,
   ...dnsChecks,
   ...dnsFileChecks,

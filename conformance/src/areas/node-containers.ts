@@ -10,7 +10,7 @@ import { busybox, idleContainer } from '../samples.js';
 const baseCheck = checkFactoryFor('node');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });
 
-function shell(script: string, extraFields: object = {}): object {
+function shellContainer(script: string, extraFields: object = {}): object {
   return { name: 'main', image: busybox, command: ['sh', '-c', script], ...extraFields };
 }
 
@@ -27,7 +27,7 @@ function envFromSource(kind: 'configMapRef' | 'secretRef', prefix?: string): obj
   return { envFrom: [{ [kind]: { name: 'settings' }, ...(prefix === undefined ? {} : { prefix }) }] };
 }
 
-const sources = [
+const envSources = [
   {
     plural: 'configmaps',
     ref: 'configMapRef',
@@ -38,7 +38,7 @@ const sources = [
   { plural: 'secrets', ref: 'secretRef', keyRef: 'secretKeyRef', field: 'stringData', noun: 'a Secret' },
 ] as const;
 
-const envSourceChecks: readonly Behaviour[] = sources.flatMap(({ plural, ref, keyRef, field, noun }) => {
+const envSourceChecks: readonly Behaviour[] = envSources.flatMap(({ plural, ref, keyRef, field, noun }) => {
   const createSource = (lab: Lab, data: object) =>
     lab.create(plural, { metadata: { name: 'settings' }, [field]: data });
   return [
@@ -155,7 +155,7 @@ const downwardApiChecks: readonly Behaviour[] = [
   }),
 ];
 
-function terminated(state: object): object {
+function terminatedStatus(state: object): object {
   return { status: { containerStatuses: [{ state: { terminated: state } }] } };
 }
 
@@ -167,9 +167,9 @@ async function expectTerminationMessage(
   extraFields: object = {},
   args: string[] = [],
 ) {
-  const container = { ...shell(script), ...extraFields, ...(args.length > 0 ? { args } : {}) };
+  const container = { ...shellContainer(script), ...extraFields, ...(args.length > 0 ? { args } : {}) };
   await startPod(lab, { container, spec: { restartPolicy: 'Never' } });
-  const pod = await lab.until('pods', 'pod', terminated({ reason: /./ }));
+  const pod = await lab.until('pods', 'pod', terminatedStatus({ reason: /./ }));
   expect(fieldAt(pod, 'status.containerStatuses.0.state.terminated.message') ?? '', expectedMessage);
 }
 
@@ -206,7 +206,7 @@ const terminationChecks: readonly Behaviour[] = [
     const startWithPolicy = (name: string, restartPolicy: string) =>
       startPod(lab, {
         name,
-        container: { ...shell(script), args: ['/lab/runs'], volumeMounts },
+        container: { ...shellContainer(script), args: ['/lab/runs'], volumeMounts },
         spec: { restartPolicy, volumes: [{ name: 'lab', emptyDir: {} }] },
       });
     await Promise.all([startWithPolicy('always', 'Always'), startWithPolicy('onfailure', 'OnFailure'), startWithPolicy('never', 'Never')]);
@@ -221,7 +221,7 @@ const terminationChecks: readonly Behaviour[] = [
     await lab.until('pods', 'always', running, 50_000);
   }),
   check('a container that always fails can be deleted', async (lab) => {
-    await startPod(lab, { container: shell('exit 1') });
+    await startPod(lab, { container: shellContainer('exit 1') });
     await lab.until('pods', 'pod', {
       status: { containerStatuses: [{ lastState: { terminated: { exitCode: 1 } } }] },
     });
@@ -229,8 +229,8 @@ const terminationChecks: readonly Behaviour[] = [
     await lab.untilGone('pods', 'pod');
   }),
   check('a failed container tells a reason', async (lab) => {
-    await startPod(lab, { container: shell('exit 1'), spec: { restartPolicy: 'Never' } });
-    await lab.until('pods', 'pod', terminated({ reason: 'Error', exitCode: 1 }));
+    await startPod(lab, { container: shellContainer('exit 1'), spec: { restartPolicy: 'Never' } });
+    await lab.until('pods', 'pod', terminatedStatus({ reason: 'Error', exitCode: 1 }));
   }),
   check("a container's output is its log", async (lab) => {
     const text = await runInPod(lab, ['sh', '-c', 'echo out; echo err >&2']);
@@ -260,7 +260,7 @@ const commandChecks: readonly Behaviour[] = [
 ];
 
 function initContainer(name: string, script: string): object {
-  return { ...shell(script), name };
+  return { ...shellContainer(script), name };
 }
 
 const initializedCondition = (status: string, extraFields: object = {}) =>
@@ -279,7 +279,7 @@ async function checkInitFailure(lab: Lab, restartPolicy: string, status: object)
 const initContainerChecks: readonly Behaviour[] = [
   ...(['Always', 'Never'] as const).map((restartPolicy) =>
     check(`init containers run in order with restartPolicy ${restartPolicy}`, async (lab) => {
-      const mainContainer = restartPolicy === 'Always' ? idleContainer : shell('true');
+      const mainContainer = restartPolicy === 'Always' ? idleContainer : shellContainer('true');
       const spec = { restartPolicy, initContainers: [initContainer('first', 'true'), initContainer('second', 'true')] };
       await startPod(lab, { container: mainContainer, spec });
       const completedStatus = { state: { terminated: { exitCode: 0 } } };

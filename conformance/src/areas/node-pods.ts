@@ -167,12 +167,12 @@ async function setTaint(lab: Lab, isTainted: boolean): Promise<void> {
 const evictionChecks: readonly Behaviour[] = [
   check('pods leave a tainted node each in their time', async (lab) => {
     await createTaintedNode(lab, { soon: 2, later: 7 });
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     await lab.untilGone('pods', 'soon');
-    expect(performance.now() - startedMs, (ms: number) => ms > 1_500, 'the time of the first');
+    expect(performance.now() - startedAtMs, (ms: number) => ms > 1_500, 'the time of the first');
     expect(await lab.read('pods', 'later'), { metadata: { deletionTimestamp: absent } });
     await lab.untilGone('pods', 'later');
-    expect(performance.now() - startedMs, (ms: number) => ms > 6_500, 'the time of the second');
+    expect(performance.now() - startedAtMs, (ms: number) => ms > 6_500, 'the time of the second');
   }),
   check('a pod stays when the taint goes in time', async (lab) => {
     await createTaintedNode(lab, { stays: 3 });
@@ -188,11 +188,11 @@ const restartCountMatching = (test: (count: number) => boolean) => ({
 });
 const fastProbe = { periodSeconds: 1, failureThreshold: 1, timeoutSeconds: 5 };
 /** How long to observe a container that must not restart. This covers several probe periods. */
-const watchedMs = 4_000;
+const observationMs = 4_000;
 
 async function expectNoRestart(lab: Lab, name = 'pod'): Promise<void> {
   await untilRunning(lab, name);
-  await lab.sleep(watchedMs);
+  await lab.sleep(observationMs);
   expect(
     await lab.read('pods', name),
     restartCountMatching((count) => count === 0),
@@ -280,16 +280,16 @@ const probeChecks: readonly Behaviour[] = [
     const readinessProbe = { ...fastProbe, initialDelaySeconds, exec: { command: ['true'] } };
     await startPod(lab, { container: { readinessProbe } });
     const pod = await untilRunning(lab);
-    const started = Date.parse(String(fieldAt(pod, 'status.containerStatuses.0.state.running.startedAt')));
+    const startedAtMs = Date.parse(String(fieldAt(pod, 'status.containerStatuses.0.state.running.startedAt')));
     const conditions = fieldAt(pod, 'status.conditions') as { type: string; lastTransitionTime: string }[];
     const readyAtMs = Date.parse(conditions.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? '');
-    expect(readyAtMs - started, (ms: number) => ms >= (initialDelaySeconds - 1) * 1_000, 'the delay');
+    expect(readyAtMs - startedAtMs, (ms: number) => ms >= (initialDelaySeconds - 1) * 1_000, 'the delay');
   }),
   checkOnNodes('a failing readiness probe restarts nothing', async (lab) => {
     const readinessProbe = { ...fastProbe, exec: { command: ['false'] } };
     await startPod(lab, { container: { readinessProbe } });
     await lab.until('pods', 'pod', { status: { phase: 'Running' } });
-    await lab.sleep(watchedMs);
+    await lab.sleep(observationMs);
     expect(await lab.read('pods', 'pod'), {
       status: { containerStatuses: [{ ready: false, restartCount: 0 }] },
     });
@@ -352,14 +352,14 @@ const hookChecks: readonly Behaviour[] = [
 
 async function checkResize(
   lab: Lab,
-  send: (resources: object) => Promise<ApiObject>,
+  sendResize: (resources: object) => Promise<ApiObject>,
   cpu: string,
 ): Promise<void> {
   const resources = (amount: string) => ({ requests: { cpu: amount }, limits: { cpu: amount } });
   await startPod(lab, { container: { resources: resources('2m') } });
   await untilRunning(lab);
   const expectedSpec = { containers: [{ resources: resources(cpu) }] };
-  expect(await send(resources(cpu)), { spec: expectedSpec });
+  expect(await sendResize(resources(cpu)), { spec: expectedSpec });
   const status = { containerStatuses: [{ resources: resources(cpu), restartCount: 0 }] };
   await lab.until('pods', 'pod', { status });
 }

@@ -12,16 +12,16 @@ const needsIsolation = { needs: ['nodes', 'isolated containers'] as const };
 /** Runs `id` with a security context. */
 async function expectUser(
   lab: Lab,
-  where: 'container' | 'spec',
+  contextLevel: 'container' | 'spec',
   securityContext: object,
   expectedOutput: RegExp,
 ): Promise<void> {
-  expect(await runInPod(lab, ['id'], { [where]: { securityContext } }), expectedOutput);
+  expect(await runInPod(lab, ['id'], { [contextLevel]: { securityContext } }), expectedOutput);
 }
 
 const checkIsolated = (title: string, run: (lab: Lab) => Promise<void>) => check(title, run, needsIsolation);
 
-export const security: readonly Behaviour[] = [
+export const securityChecks: readonly Behaviour[] = [
   checkIsolated('a container runs as user 65534', (lab) =>
     expectUser(lab, 'container', { runAsUser: 65_534 }, /uid=65534/),
   ),

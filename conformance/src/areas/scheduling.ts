@@ -7,8 +7,8 @@ import { absent, fieldAt, expect, including } from '../match.js';
 import { createUnscheduledPod, startPod } from '../pods.js';
 
 const check = checkFactoryFor('scheduling');
-const scheduled = { spec: { nodeName: /./ } };
-const unschedulable = {
+const scheduledPod = { spec: { nodeName: /./ } };
+const unschedulablePod = {
   status: { conditions: including({ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }) },
 };
 
@@ -73,8 +73,8 @@ async function checkPreemption(
     metadata: { finalizers },
   });
   await startPod(lab, { name: 'middle', container: withCpu('2'), spec: onTestNode(lab, mediumPriority) });
-  await lab.until('pods', 'low', scheduled);
-  await lab.until('pods', 'middle', scheduled);
+  await lab.until('pods', 'low', scheduledPod);
+  await lab.until('pods', 'middle', scheduledPod);
   const spec = {
     containers: [{ name: 'main', image: 'busybox', ...withCpu('2') }],
     ...onTestNode(lab, preemptorSpec),
@@ -91,7 +91,7 @@ async function checkPreemption(
     await lab.patch('pods', 'low', { metadata: { finalizers: null } });
   }
   await lab.untilGone('pods', 'low');
-  await lab.until('pods', lab.id, scheduled, undefined, { namespace });
+  await lab.until('pods', lab.id, scheduledPod, undefined, { namespace });
   expect(await lab.read('pods', 'middle'), { metadata: { deletionTimestamp: absent } });
 }
 
@@ -103,7 +103,7 @@ function withHostPort(hostIP?: string): object {
   };
 }
 
-export const scheduling: readonly Behaviour[] = [
+export const schedulingChecks: readonly Behaviour[] = [
   check('a LimitRange sets defaults and refuses the rest', async (lab) => {
     const limitRangeSpec = (maxCpu: string) => ({
       limits: [
@@ -142,9 +142,9 @@ export const scheduling: readonly Behaviour[] = [
   check('a pod that asks for too much stays Pending', async (lab) => {
     await createTestNode(lab);
     await startPod(lab, { name: 'first', container: withCpu('3'), spec: onTestNode(lab) });
-    await lab.until('pods', 'first', scheduled);
+    await lab.until('pods', 'first', scheduledPod);
     await startPod(lab, { name: 'second', container: withCpu('2'), spec: onTestNode(lab) });
-    await lab.until('pods', 'second', unschedulable);
+    await lab.until('pods', 'second', unschedulablePod);
   }),
   check('a nodeSelector finds its node', async (lab) => {
     await createTestNode(lab);
@@ -153,14 +153,14 @@ export const scheduling: readonly Behaviour[] = [
   }),
   check('a nodeSelector without a node keeps the pod Pending', async (lab) => {
     await startPod(lab, { spec: { nodeSelector: { lab: 'none' } } });
-    await lab.until('pods', 'pod', unschedulable);
+    await lab.until('pods', 'pod', unschedulablePod);
   }),
   check('a hostPort without a hostIP conflicts with the same port on 127.0.0.1', async (lab) => {
     await createTestNode(lab);
     await startPod(lab, { name: 'first', container: withHostPort(), spec: onTestNode(lab) });
-    await lab.until('pods', 'first', scheduled);
+    await lab.until('pods', 'first', scheduledPod);
     await startPod(lab, { name: 'second', container: withHostPort('127.0.0.1'), spec: onTestNode(lab) });
-    await lab.until('pods', 'second', unschedulable);
+    await lab.until('pods', 'second', unschedulablePod);
   }),
   check('preemption evicts no more pods than needed', async (lab) => {
     const resourceName = 'example.com/place';
@@ -176,7 +176,7 @@ export const scheduling: readonly Behaviour[] = [
         container: withRequest(count),
         spec: onTestNode(lab, { priorityClassName }),
       });
-      await lab.until('pods', `of-${value}`, scheduled);
+      await lab.until('pods', `of-${value}`, scheduledPod);
     }
     const priorityClassName = await createPriorityClass(lab, 4);
     await startPod(lab, {
@@ -184,7 +184,7 @@ export const scheduling: readonly Behaviour[] = [
       container: withRequest('4'),
       spec: onTestNode(lab, { priorityClassName }),
     });
-    await lab.until('pods', 'of-4', scheduled);
+    await lab.until('pods', 'of-4', scheduledPod);
     await Promise.all([lab.untilGone('pods', 'of-1'), lab.untilGone('pods', 'of-2')]);
     expect(await lab.read('pods', 'of-3'), { metadata: { deletionTimestamp: absent } });
   }),

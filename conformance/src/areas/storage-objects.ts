@@ -4,7 +4,7 @@
 import { checkFactoryFor, type Behaviour } from '../contract.js';
 import { expect } from '../match.js';
 import { createUnscheduledPod } from '../pods.js';
-import { sample } from '../samples.js';
+import { sampleFor } from '../samples.js';
 import { checkEveryVerb, checkStatus, testCondition } from '../verbs.js';
 
 const check = checkFactoryFor('storage');
@@ -26,7 +26,7 @@ const immutabilityChecks = (['configmaps', 'secrets'] as const).map((plural) =>
   }),
 );
 
-export const storageObjects: readonly Behaviour[] = [
+export const storageObjectChecks: readonly Behaviour[] = [
   ...immutabilityChecks,
   check('pods with volumes of a CSI driver are stored', async (lab) => {
     const volumes = [{ name: 'lab', csi: { driver: 'lab.example.com', volumeAttributes: { size: 'big' } } }];
@@ -46,7 +46,7 @@ export const storageObjects: readonly Behaviour[] = [
   }),
   check('volumes and claims take a status', async (lab) => {
     for (const plural of ['persistentvolumes', 'persistentvolumeclaims'])
-      await lab.create(plural, await sample(plural).makeManifest(lab));
+      await lab.create(plural, await sampleFor(plural).makeManifest(lab));
     await checkStatus(
       lab,
       'persistentvolumeclaims',
@@ -58,7 +58,7 @@ export const storageObjects: readonly Behaviour[] = [
     await checkStatus(lab, 'persistentvolumes', lab.id, status, { annotations: false });
   }),
   check('a VolumeAttachment is attached at /status', async (lab) => {
-    const manifest = await sample('volumeattachments').makeManifest(lab);
+    const manifest = await sampleFor('volumeattachments').makeManifest(lab);
     const isNotAttached = (attached: unknown) => attached !== true;
     expect(await lab.create('volumeattachments', manifest), { status: { attached: isNotAttached } });
     const subresource = { sub: 'status' };

@@ -42,29 +42,29 @@ interface VolumeType {
   readonly title: string;
   readonly plural: 'configmaps' | 'secrets';
   /** Returns a volume for the named ConfigMap or Secret. */
-  readonly volume: (name: string, fields?: SourceFields) => object;
+  readonly makeVolume: (name: string, fields?: SourceFields) => object;
 }
 
 const volumeTypes: readonly VolumeType[] = [
   {
     title: 'a ConfigMap volume',
     plural: 'configmaps',
-    volume: (name, fields = {}) => ({ configMap: { name, ...fields } }),
+    makeVolume: (name, fields = {}) => ({ configMap: { name, ...fields } }),
   },
   {
     title: 'a Secret volume',
     plural: 'secrets',
-    volume: (secretName, fields = {}) => ({ secret: { secretName, ...fields } }),
+    makeVolume: (secretName, fields = {}) => ({ secret: { secretName, ...fields } }),
   },
   {
     title: 'a projected ConfigMap',
     plural: 'configmaps',
-    volume: (name, fields = {}) => projectedVolume('configMap', name, fields),
+    makeVolume: (name, fields = {}) => projectedVolume('configMap', name, fields),
   },
   {
     title: 'a projected Secret',
     plural: 'secrets',
-    volume: (name, fields = {}) => projectedVolume('secret', name, fields),
+    makeVolume: (name, fields = {}) => projectedVolume('secret', name, fields),
   },
 ];
 
@@ -82,12 +82,12 @@ function settingsManifest(plural: string, values: object): Manifest {
   return { metadata: { name: 'settings' }, [plural === 'secrets' ? 'stringData' : 'data']: values };
 }
 
-const updateLimitMs = 130_000;
+const updateTimeoutMs = 130_000;
 /**
  * Checks of updates need a long timeout, because kubelets refresh mounted ConfigMaps and Secrets once a
  * minute.
  */
-const slowCheck = { needs: ['nodes'] as const, limitMs: 150_000 };
+const slowCheckOptions = { needs: ['nodes'] as const, limitMs: 150_000 };
 
 async function untilFileHas(lab: Lab, path: string, expectedContent: string | RegExp): Promise<void> {
   await lab.wait(
@@ -97,7 +97,7 @@ async function untilFileHas(lab: Lab, path: string, expectedContent: string | Re
       return matches ? undefined : `has ${formatValue(out)}, not ${expectedContent}`;
     },
     path,
-    updateLimitMs,
+    updateTimeoutMs,
   );
 }
 
@@ -108,12 +108,12 @@ async function startWithVolumes(lab: Lab, volumes: object[], extraFields: object
 
 const nestedPathItems = { items: [{ key: 'color', path: 'deep/er/hue' }] };
 
-const volumeTypeChecks: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, volume }) => {
+const volumeTypeChecks: readonly Behaviour[] = volumeTypes.flatMap(({ title, plural, makeVolume }) => {
   const createSettings = (lab: Lab) => lab.create(plural, settingsManifest(plural, { color: 'red', size: 'big' }));
   const checkAsNonRoot = (lab: Lab, fields: SourceFields, path: string) =>
     createSettings(lab).then(async () => {
       const spec = {
-        volumes: [{ name: 'lab', ...volume('settings', fields) }],
+        volumes: [{ name: 'lab', ...makeVolume('settings', fields) }],
         securityContext: { runAsUser: 1000, fsGroup: 1001 },
       };
       const text = await runInPod(lab, ['sh', '-c', 'id -u; cat "$0"', path], {
@@ -125,24 +125,24 @@ const volumeTypeChecks: readonly Behaviour[] = volumeTypes.flatMap(({ title, plu
   const commonChecks = [
     check(`${title} has a file for each key`, async (lab) => {
       await createSettings(lab);
-      expect(await runWithVolume(lab, volume('settings'), ['cat', '/lab/color', '/lab/size']), 'redbig');
+      expect(await runWithVolume(lab, makeVolume('settings'), ['cat', '/lab/color', '/lab/size']), 'redbig');
     }),
     check(`${title} takes a default mode`, async (lab) => {
       await createSettings(lab);
-      expect(await readFileMode(lab, volume('settings', { defaultMode: 0o400 }), '/lab/color'), '400\n');
+      expect(await readFileMode(lab, makeVolume('settings', { defaultMode: 0o400 }), '/lab/color'), '400\n');
     }),
     check(`${title} puts keys at chosen paths`, async (lab) => {
       await createSettings(lab);
-      expect(await runWithVolume(lab, volume('settings', nestedPathItems), ['cat', '/lab/deep/er/hue']), 'red');
+      expect(await runWithVolume(lab, makeVolume('settings', nestedPathItems), ['cat', '/lab/deep/er/hue']), 'red');
     }),
     check(`${title} takes a mode for each path`, async (lab) => {
       await createSettings(lab);
       const items = [{ key: 'color', path: 'hue', mode: 0o400 }];
-      expect(await readFileMode(lab, volume('settings', { items }), '/lab/hue'), '400\n');
+      expect(await readFileMode(lab, makeVolume('settings', { items }), '/lab/hue'), '400\n');
     }),
     check(`${title} can be mounted twice`, async (lab) => {
       await createSettings(lab);
-      const volumes = ['lab', 'two'].map((name) => ({ name, ...volume('settings') }));
+      const volumes = ['lab', 'two'].map((name) => ({ name, ...makeVolume('settings') }));
       const mounts = [...volumeMounts, { name: 'two', mountPath: '/two' }];
       const container = { volumeMounts: mounts };
       expect(
@@ -158,7 +158,7 @@ const volumeTypeChecks: readonly Behaviour[] = volumeTypes.flatMap(({ title, plu
     baseCheck(
       `${title} follows optional objects that come, change and go`,
       async (lab) => {
-        await startWithVolumes(lab, [{ name: 'lab', ...volume('settings', { optional: true }) }]);
+        await startWithVolumes(lab, [{ name: 'lab', ...makeVolume('settings', { optional: true }) }]);
         await createSettings(lab);
         await untilFileHas(lab, '/lab/color', 'red');
         await lab.replace(plural, 'settings', ({ data: _, ...rest }) => ({
@@ -170,7 +170,7 @@ const volumeTypeChecks: readonly Behaviour[] = volumeTypes.flatMap(({ title, plu
         await lab.remove(plural, 'settings');
         await untilFileHas(lab, '/lab/color', '');
       },
-      slowCheck,
+      slowCheckOptions,
     ),
   ];
   if (plural === 'secrets') return commonChecks;
@@ -180,11 +180,11 @@ const volumeTypeChecks: readonly Behaviour[] = volumeTypes.flatMap(({ title, plu
       `${title} follows changes`,
       async (lab) => {
         await createSettings(lab);
-        await startWithVolumes(lab, [{ name: 'lab', ...volume('settings') }]);
+        await startWithVolumes(lab, [{ name: 'lab', ...makeVolume('settings') }]);
         await lab.patch(plural, 'settings', { data: { color: 'blue' } });
         await untilFileHas(lab, '/lab/color', 'blue');
       },
-      slowCheck,
+      slowCheckOptions,
     ),
     baseCheck(
       `${title} with chosen paths can be read by other users than root`,
@@ -232,7 +232,7 @@ const downwardApiChecks: readonly Behaviour[] = [false, true].flatMap((isProject
         await lab.patch('pods', 'pod', { metadata: { [metadataField]: { color: 'blue' } } });
         await untilFileHas(lab, `/lab/${metadataField}`, /^color="blue"$/m);
       },
-      slowCheck,
+      slowCheckOptions,
     );
   return [
     resourceCheck('CPU limit', 'limits.cpu', '2'),
@@ -342,7 +342,7 @@ async function expectConfigError(lab: Lab, value: string): Promise<void> {
   });
 }
 
-const subPaths: readonly Behaviour[] = [
+const subPathChecks: readonly Behaviour[] = [
   check('a key of a ConfigMap is mounted by subPath', async (lab) => {
     await lab.create('configmaps', settingsManifest('configmaps', { color: 'red' }));
     await checkSubPath(lab, { configMap: { name: 'settings' } }, 'color', 'red');
@@ -486,11 +486,11 @@ const otherChecks: readonly Behaviour[] = [
   }),
 ];
 
-export const volumes: readonly Behaviour[] = [
+export const volumeChecks: readonly Behaviour[] = [
   ...volumeTypeChecks,
   ...downwardApiChecks,
   ...emptyDirChecks,
-  ...subPaths,
+  ...subPathChecks,
   ...subPathExprChecks,
   ...otherChecks,
 ];

@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import type { Test } from 'tap';
 import { stringify } from 'yaml';
 import { type TestCluster, testCluster } from '../../src/cluster.js';
-import { kubelabEntry, scratchFolder } from '../../src/failover.js';
+import { kubelabEntry, createScratchFolder } from '../../src/failover.js';
 import { run, sleep } from '../../src/run.js';
 import { renderApplication, type Mistake, applyPatches, writeScenario } from './corpus.js';
 
 const poolKey = 'kubelab.test/pool';
 const clientKey = 'kubelab.dev/client';
-const settings = {
+const clusterSettings = {
   port: 10_443,
   runtime: 'namespace',
   // Defaults to nftables, like the temporary clusters of `kubelab test`.
@@ -26,7 +26,7 @@ const settings = {
 };
 const podTrialsMax = 4;
 /** The pool of each worker. Each trial runs in one pool. */
-const workers = ['main', 'main', 'main', 'second', 'second'];
+const workerPools = ['main', 'main', 'main', 'second', 'second'];
 /** Keeps the first trials from starting all their pods at once. */
 const staggerMs = 4_000;
 
@@ -62,12 +62,12 @@ export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports
     { name: mistake.twin, row: mistake.row },
   ]);
   const trials = [...new Map(pairedTrials.map((trial) => [idOf(trial), trial])).values()];
-  const withScope = (scope: ReturnType<typeof scopeOf>) => trials.filter((trial) => scopeOf(trial) === scope);
-  const scratch = await scratchFolder(t);
-  const cluster = await startCluster(t, scratch);
+  const trialsInScope = (scope: ReturnType<typeof scopeOf>) => trials.filter((trial) => scopeOf(trial) === scope);
+  const tempFolder = await createScratchFolder(t);
+  const cluster = await startCluster(t, tempFolder);
   // Create the namespaces in advance to save time: a trial that creates its namespace also waits for the
   // namespace's deletion.
-  const namespacesFile = join(scratch, 'namespaces.yaml');
+  const namespacesFile = join(tempFolder, 'namespaces.yaml');
   const items = trials.map((trial) => ({
     apiVersion: 'v1',
     kind: 'Namespace',
@@ -77,32 +77,32 @@ export async function checkCorpus(t: Test, mistakes: readonly Mistake[], reports
   await cluster.kubelab('kubectl', 'create', '-f', namespacesFile);
   const runTrialsIn = async (pool: string, queue: Iterable<Trial>) => {
     for (const trial of queue)
-      await checkTrial(t, trial, { cluster, pool, folder: join(reportsFolder ?? scratch, idOf(trial)) });
+      await checkTrial(t, trial, { cluster, pool, folder: join(reportsFolder ?? tempFolder, idOf(trial)) });
   };
-  const podTrials = withScope('pod');
+  const podTrials = trialsInScope('pod');
   const podQueue = podTrials.values();
   await Promise.all([
     ...podTrials
       .slice(0, podTrialsMax)
       .map((_, index) => sleep(index * staggerMs).then(() => runTrialsIn('main', podQueue))),
-    runTrialsIn('second', withScope('drain')),
+    runTrialsIn('second', trialsInScope('drain')),
   ]);
   // A strict test starts only while all nodes respond, so the two pools must start their node-failure trials
   // at the same time.
-  const nodeTrials = withScope('node');
+  const nodeTrials = trialsInScope('node');
   while (nodeTrials.length > 0)
     await Promise.all([runTrialsIn('main', nodeTrials.splice(0, 1)), runTrialsIn('second', nodeTrials.splice(0, 1))]);
-  await runTrialsIn('main', withScope('cluster'));
+  await runTrialsIn('main', trialsInScope('cluster'));
 }
 
 async function startCluster(t: Test, folder: string): Promise<TestCluster> {
   const nodes = [
-    ...workers.map((pool) => ({ labels: { [poolKey]: pool } })),
+    ...workerPools.map((pool) => ({ labels: { [poolKey]: pool } })),
     { labels: { [clientKey]: 'true' }, taints: [`${clientKey}=true:NoSchedule`] },
   ];
   const configFile = join(folder, 'cluster.yaml');
-  writeFileSync(configFile, stringify({ nodes, ...settings }));
-  const cluster = testCluster({ port: settings.port });
+  writeFileSync(configFile, stringify({ nodes, ...clusterSettings }));
+  const cluster = testCluster({ port: clusterSettings.port });
   t.teardown(cluster.remove);
   await cluster.kubelab(
     'up',

@@ -2,8 +2,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { mustRun } from '../run.js';
 import { type Facts, importFrom } from './facts.js';
-import { scenarioFacts } from './scenarios.js';
-import { settingFacts } from './settings.js';
+import { collectScenarioFacts } from './scenarios.js';
+import { collectSettingFacts } from './settings.js';
 
 /** The properties of a commander argument or option that affect backward compatibility. */
 interface Parameter {
@@ -60,13 +60,13 @@ export async function collectDeclaredFacts(checkout: string): Promise<Facts> {
     terminal: {},
     example: String,
   };
-  const views = readFileSync(join(checkout, 'services/dashboard/page/src/views.ts'), 'utf8');
+  const viewsSource = readFileSync(join(checkout, 'services/dashboard/page/src/views.ts'), 'utf8');
   const facts: Facts = {
     ...commandFacts(createProgram(host, () => undefined).program, 'kubelab'),
-    'dashboard views': views.match(/(?<=path: ')[^']+/g) ?? [],
+    'dashboard views': viewsSource.match(/(?<=path: ')[^']+/g) ?? [],
     'library exports': Object.keys(await importFrom(checkout, 'dist/library.mjs')),
-    ...(await settingFacts(checkout)),
-    ...(await scenarioFacts(checkout)),
+    ...(await collectSettingFacts(checkout)),
+    ...(await collectScenarioFacts(checkout)),
   };
   for (const component of componentNames) {
     const helpText = await mustRun(process.execPath, [join(checkout, `dist/${component}.mjs`), '--help']);
@@ -81,7 +81,7 @@ export async function collectDeclaredFacts(checkout: string): Promise<Facts> {
   return facts;
 }
 
-function commandFacts(command: Command, title: string): Facts {
+function commandFacts(command: Command, commandPath: string): Facts {
   const positionals = command.registeredArguments;
   const requiredCount =
     positionals.filter(({ required }) => required).length +
@@ -97,8 +97,8 @@ function commandFacts(command: Command, title: string): Facts {
     ]),
     ...command.options.flatMap(flagFacts),
   ];
-  const subcommands = command.commands.map((child) => commandFacts(child, `${title} ${child.name()}`));
-  return Object.assign({ [title]: facts }, ...subcommands);
+  const subcommandFacts = command.commands.map((child) => commandFacts(child, `${commandPath} ${child.name()}`));
+  return Object.assign({ [commandPath]: facts }, ...subcommandFacts);
 }
 
 function flagFacts(flag: Flag): string[] {

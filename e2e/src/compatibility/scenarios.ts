@@ -7,7 +7,7 @@ import { type Facts, fixturesFolder, importFrom, jsonFacts } from './facts.js';
  * Describes how a built checkout parses each scenario example in syntax.yaml, including the defaults.
  * Compatibility tests compare the result with earlier releases.
  */
-export async function scenarioFacts(checkout: string): Promise<Facts> {
+export async function collectScenarioFacts(checkout: string): Promise<Facts> {
   const { readFailoverTest } = await importFrom(checkout, 'cli/dist/src/features/failover/file/read.js');
   const { createRealWorld } = await importFrom(checkout, 'packages/world/dist/src/index.js');
   const { disk } = createRealWorld({ host: 'test' });

@@ -4,7 +4,7 @@
 import { on, once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withoutDockerHub } from '@kubelab/registry/mock';
+import { blockDockerHub } from '@kubelab/registry/mock';
 import { WebSocket } from 'ws';
 import { type TestCluster, testCluster } from '../cluster.js';
 import { run, sleep } from '../run.js';
@@ -13,7 +13,7 @@ import type { CompatibilityCall } from './calls.js';
 import { fixturesFolder, jsonFacts, findLostFacts } from './facts.js';
 
 const port = 28_343;
-const settleMs = 30_000;
+const settleTimeoutMs = 30_000;
 const retryDelayMs = 500;
 
 interface Output {
@@ -28,12 +28,12 @@ export interface Session {
   observe(call: CompatibilityCall, expectedFacts?: readonly string[]): Promise<string[]>;
 }
 
-/** Runs `work` with a small cluster that is started from the build in `checkout`. */
-export async function withSession<T>(checkout: string, work: (session: Session) => Promise<T>): Promise<T> {
+/** Runs `action` with a small cluster that is started from the build in `checkout`. */
+export async function withSession<T>(checkout: string, action: (session: Session) => Promise<T>): Promise<T> {
   const cluster = testCluster({ port, root: checkout });
   try {
     await untilSubnetIsFree(port);
-    withoutDockerHub(cluster.dataDirectory);
+    blockDockerHub(cluster.dataDirectory);
     const flags = `--detach --port ${port} --runtime process --dns-upstream none --until-exit-of ${process.pid}`;
     await cluster.kubelab('up', ...flags.split(' '), '--config', join(fixturesFolder, 'cluster.yaml'));
     const requestRoute = await signIn(cluster);
@@ -55,7 +55,7 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
       return { outcome: 'exists', text, isJson: call.line.endsWith('.json') };
     };
     const observe: Session['observe'] = async (call, expectedFacts) => {
-      const deadlineMs = performance.now() + settleMs;
+      const deadlineMs = performance.now() + settleTimeoutMs;
       for (;;) {
         const { outcome, text, isJson } = await performCall(call);
         const fieldFacts = isJson ? jsonFacts(parseOutput(text), call) : [];
@@ -70,7 +70,7 @@ export async function withSession<T>(checkout: string, work: (session: Session) 
         await sleep(retryDelayMs);
       }
     };
-    return await work({ cluster, observe });
+    return await action({ cluster, observe });
   } finally {
     await cluster.remove();
   }
@@ -100,7 +100,7 @@ async function signIn(cluster: TestCluster) {
 
 /** Sends the call's body, and reads frames until they match `repeatUntil`. */
 async function readFrames(socket: WebSocket, { body, repeatUntil = /./ }: CompatibilityCall): Promise<Output> {
-  const signal = AbortSignal.timeout(settleMs);
+  const signal = AbortSignal.timeout(settleTimeoutMs);
   const frames = on(socket, 'message', { signal });
   let text = '';
   try {

@@ -7,9 +7,9 @@ import { type Facts, fixturesFolder, importFrom } from './facts.js';
  * Returns the defaults of `up`, the environment variables and the Compose names of a built checkout, which
  * compatibility tests compare with earlier releases.
  */
-export async function settingFacts(checkout: string): Promise<Facts> {
+export async function collectSettingFacts(checkout: string): Promise<Facts> {
   return {
-    'defaults of up': await upDefaults(checkout),
+    'defaults of up': await listUpDefaults(checkout),
     'environment variables': findPublicVariables(checkout),
     'docker-compose.yml': composeFacts(readFileSync(join(checkout, 'docker-compose.yml'), 'utf8')),
   };
@@ -19,7 +19,7 @@ export async function settingFacts(checkout: string): Promise<Facts> {
  * Lists the default options and ports of `kubelab up`. Options that it leaves unset fall back to the
  * components' flag defaults, which declared.ts records.
  */
-async function upDefaults(checkout: string): Promise<string[]> {
+async function listUpDefaults(checkout: string): Promise<string[]> {
   const { clusterOf } = await importFrom(checkout, 'cli/dist/src/features/lifecycle/up-options.js');
   const { components } = await importFrom(checkout, 'supervisor/dist/src/cluster/topology.js');
   const { createRealWorld } = await importFrom(checkout, 'packages/world/dist/src/index.js');
@@ -44,8 +44,8 @@ function findPublicVariables(checkout: string): string[] {
       .flatMap(
         (file) => readFileSync(join(checkout, folder, file), 'latin1').match(/\b(KUBELAB|OTEL)_\w+/g) ?? [],
       );
-  const used = new Set([...findVariablesIn('dist', /\.[cm]js$/), ...findVariablesIn('.', /^kubelab$|\.yml$/, false)]);
-  return [...new Set(findVariablesIn('docs', /\.md$/))].filter((name) => used.has(name)).sort();
+  const usedVariables = new Set([...findVariablesIn('dist', /\.[cm]js$/), ...findVariablesIn('.', /^kubelab$|\.yml$/, false)]);
+  return [...new Set(findVariablesIn('docs', /\.md$/))].filter((name) => usedVariables.has(name)).sort();
 }
 
 interface ComposeFile {

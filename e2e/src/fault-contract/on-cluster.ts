@@ -173,9 +173,9 @@ export async function checkMeasuredFaults(t: Test, cluster: FaultCluster): Promi
   const serverIps = await startServer(cluster, 'measured', 'node-2');
   const runPeerIn = async (pod: string, ...args: string[]) =>
     JSON.parse(await cluster.kubectl(...peerExecArgs(pod, ...args)));
-  const withFault = async <T>(command: string, work: () => Promise<T>) => {
+  const withFault = async <T>(command: string, action: () => Promise<T>) => {
     const { id } = await inject(cluster, command);
-    return work().finally(() => heal(cluster, id));
+    return action().finally(() => heal(cluster, id));
   };
   const measure = (protocol: string) => async () => {
     const results: number[][] = [];
@@ -186,12 +186,12 @@ export async function checkMeasuredFaults(t: Test, cluster: FaultCluster): Promi
     'pod-link client measured --one-way --loss 50% --jitter 600ms',
     measure('udp'),
   )) {
-    const sorted = timesMs.toSorted((a, b) => a - b);
+    const sortedMs = timesMs.toSorted((a, b) => a - b);
     t.ok(timesMs.length > 65 && timesMs.length < 135, `${timesMs.length} of 200 datagrams return`);
-    t.ok((sorted.at(-10) ?? 0) - (sorted[10] ?? 0) > 250, 'the datagram delays vary', { sorted });
+    t.ok((sortedMs.at(-10) ?? 0) - (sortedMs[10] ?? 0) > 250, 'the datagram delays vary', { sorted: sortedMs });
   }
-  const withDelay = () => withFault('pod-delay client measured --delay 5ms', measure('tcp'));
-  for (const [timeMs = 0] of await withFault('pod-link client measured --bandwidth 100KB/s', withDelay)) {
+  const measureWithDelay = () => withFault('pod-delay client measured --delay 5ms', measure('tcp'));
+  for (const [timeMs = 0] of await withFault('pod-link client measured --bandwidth 100KB/s', measureWithDelay)) {
     t.ok(
       timeMs > 1_900 && timeMs < 15_000,
       `200 kB take ${Math.round(timeMs)} ms at 100 kB/s, with a second fault`,

@@ -19,14 +19,14 @@ const routerCommands: Readonly<Record<NonNullable<HostFailure['router']>, string
 };
 
 const netnsFlag = ({ pid }: ChildProcess) => `--net=/proc/${pid}/ns/net`;
-const shell = (host: ChildProcess, script: string) =>
+const runOnHost = (host: ChildProcess, script: string) =>
   mustRun('nsenter', [netnsFlag(host), 'sh', '-ec', script]);
 
 export async function observeOnHosts(row: ContractRow): Promise<PeerView | undefined> {
-  const started: ChildProcess[] = [];
+  const childProcesses: ChildProcess[] = [];
   const startProcess = async (...command: string[]) => {
     const { child, readLine } = startPeer(command);
-    started.push(child);
+    childProcesses.push(child);
     await readLine();
     return child;
   };
@@ -37,11 +37,11 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
    */
   const attachHost = async (router: ChildProcess, side: keyof typeof subnets) => {
     const host = await createHost();
-    await shell(
+    await runOnHost(
       router,
       `ip link add name ${side} up type veth peer name eth0 netns ${host.pid}; ip addr add ${subnets[side]}.1/24 dev ${side}`,
     );
-    await shell(
+    await runOnHost(
       host,
       `ip link set eth0 up; ip addr add ${subnets[side]}.2/24 dev eth0; ip route add default via ${subnets[side]}.1 onlink dev eth0`,
     );
@@ -49,10 +49,10 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
   };
   try {
     const router = await createHost();
-    await shell(router, 'echo 1 >/proc/sys/net/ipv4/ip_forward');
+    await runOnHost(router, 'echo 1 >/proc/sys/net/ipv4/ip_forward');
     const server = await startProcess(...(await attachHost(router, 'server')));
     const { router: routerAction, server: signal, reboots } = row.onHosts;
-    const applyRouterFault = () => shell(router, routerAction === undefined ? ':' : routerCommands[routerAction]);
+    const applyRouterFault = () => runOnHost(router, routerAction === undefined ? ':' : routerCommands[routerAction]);
     const [view] = await observeFault(row, {
       clientCommand: [...(await attachHost(router, 'client')), `${subnets.server}.2`],
       inject: async () => {
@@ -63,12 +63,12 @@ export async function observeOnHosts(row: ContractRow): Promise<PeerView | undef
       },
       heal: async () => {
         server.kill('SIGCONT');
-        if (reboots) await shell(router, 'ip link del server').then(() => attachHost(router, 'server'));
-        await shell(router, 'nft flush ruleset');
+        if (reboots) await runOnHost(router, 'ip link del server').then(() => attachHost(router, 'server'));
+        await runOnHost(router, 'nft flush ruleset');
       },
     });
     return view;
   } finally {
-    for (const child of started) child.kill('SIGKILL');
+    for (const child of childProcesses) child.kill('SIGKILL');
   }
 }

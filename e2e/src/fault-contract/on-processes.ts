@@ -2,7 +2,7 @@
 // by `kubelab up`.
 import type { Test } from 'tap';
 import { isBrief } from '../brief.js';
-import { testCluster, unreplicated } from '../cluster.js';
+import { testCluster, unreplicatedConfig } from '../cluster.js';
 import { checkMeasuredFaults, checkRow, startServer } from './on-cluster.js';
 import { type ContractRow, faultContract, isNodeFault } from './table.js';
 
@@ -18,7 +18,7 @@ export async function startCluster(
   t: Test,
   { port, nodes, proxyMode }: ClusterOptions & { readonly nodes: number },
 ) {
-  const config = { ...unreplicated, without: ['cloud-controller-manager'] };
+  const config = { ...unreplicatedConfig, without: ['cloud-controller-manager'] };
   const cluster = testCluster({ port, nodes, config });
   t.teardown(() => cluster.remove());
   const up = () => cluster.up('--runtime', 'namespace', '--proxy-mode', proxyMode);
@@ -28,14 +28,14 @@ export async function startCluster(
 
 /** Rows run in parallel: pod faults on node-1, and each node fault on a node of its own. */
 export async function checkContract(t: Test, options: ClusterOptions): Promise<void> {
-  const waves = [selectedRows.filter(({ hitsProxy }) => !hitsProxy), selectedRows.filter(({ hitsProxy }) => hitsProxy)];
+  const batches = [selectedRows.filter(({ hitsProxy }) => !hitsProxy), selectedRows.filter(({ hitsProxy }) => hitsProxy)];
   // For a pod fault, indexOf returns -1, which selects node-1.
-  const nodeOf = (wave: readonly ContractRow[], row: ContractRow) =>
-    `node-${2 + wave.filter(isNodeFault).indexOf(row)}`;
-  const nodes = 1 + Math.max(...waves.map((wave) => wave.filter(isNodeFault).length));
+  const nodeOf = (batch: readonly ContractRow[], row: ContractRow) =>
+    `node-${2 + batch.filter(isNodeFault).indexOf(row)}`;
+  const nodes = 1 + Math.max(...batches.map((batch) => batch.filter(isNodeFault).length));
   const cluster = await startCluster(t, { ...options, nodes });
   await startServer(cluster, 'client', 'node-1');
-  for (const wave of waves)
-    await Promise.all(wave.map((row) => checkRow(t, cluster, row, nodeOf(wave, row))));
+  for (const batch of batches)
+    await Promise.all(batch.map((row) => checkRow(t, cluster, row, nodeOf(batch, row))));
   if (!isBrief) await checkMeasuredFaults(t, cluster);
 }

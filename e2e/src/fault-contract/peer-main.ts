@@ -49,7 +49,7 @@ class Connection {
 const print = (value: unknown) => process.stdout.write(`${JSON.stringify(value)}\n`);
 
 /** With a marker file, a restarted server does not listen, like a database that is still recovering. */
-function server([markerFile]: string[]): void {
+function runServer([markerFile]: string[]): void {
   createHttpServer((_request, response) => response.end()).listen(probePort);
   if (markerFile !== undefined && existsSync(markerFile)) return;
   if (markerFile !== undefined) writeFileSync(markerFile, '');
@@ -137,7 +137,7 @@ async function probeApi(): Promise<void> {
   process.exit();
 }
 
-const roles: Readonly<Record<string, (args: string[]) => unknown>> = { server, client: runClient, measure, api: probeApi };
+const roles: Readonly<Record<string, (args: string[]) => unknown>> = { server: runServer, client: runClient, measure, api: probeApi };
 const [role = '', ...args] = process.argv.slice(1);
 setTimeout(() => process.exit(1), lifetimeMs);
 await roles[role]?.(args);

@@ -61,7 +61,7 @@ export interface ContractRow {
 
 const disconnectedView: PeerView = { fresh: 'silent', busy: 'hangs', idle: 'timeout', healed: 'works' };
 const frozenView: PeerView = { fresh: 'accepted', busy: 'hangs', idle: 'open', healed: 'works' };
-const working: PeerView = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
+const workingView: PeerView = { fresh: 'works', busy: 'works', idle: 'open', healed: 'works' };
 
 export const faultContract: readonly ContractRow[] = [
   {
@@ -131,7 +131,7 @@ export const faultContract: readonly ContractRow[] = [
     api: 'notReady',
     probes: ['httpGet', 'grpc', 'tcpSocket'],
   },
-  { name: 'from-api', command: 'isolate pod/POD --from api', onHosts: {}, peer: working, api: 'unchanged' },
+  { name: 'from-api', command: 'isolate pod/POD --from api', onHosts: {}, peer: workingView, api: 'unchanged' },
   {
     name: 'pod-partition',
     command: 'pod-partition POD CLIENT',
@@ -143,7 +143,7 @@ export const faultContract: readonly ContractRow[] = [
     name: 'loss',
     command: 'pod-link POD CLIENT --loss 2%',
     onHosts: { router: 'dropsSome' },
-    peer: working,
+    peer: workingView,
     api: 'unchanged',
   },
   {
@@ -171,7 +171,7 @@ function apiTextOf({ api, probes }: ContractRow): string {
 }
 
 /** Replaces the table in the text of docs/faults/nodes-and-pods.md. */
-export function withContractTable(markdown: string): string {
+export function replaceContractTable(markdown: string): string {
   const headings = [
     '`chaos inject`',
     'New connection',

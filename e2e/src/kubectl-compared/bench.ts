@@ -10,7 +10,7 @@ import {
 import { Client, isNotFound } from '@kubelab/client';
 import { createHttpsLink, type Server } from '@kubelab/kubectl';
 import type * as Library from 'kubelab';
-import { serverOf } from '../built-in-kubectl.js';
+import { readServerConfig } from '../built-in-kubectl.js';
 import { fixtureFiles, widgetDefinition } from './objects.js';
 
 const widgetKind: KindInfo = {
@@ -60,7 +60,7 @@ export class ResettableCluster {
 
   private constructor(cluster: Library.Cluster, manifests: readonly string[]) {
     this.cluster = cluster;
-    this.server = serverOf(cluster.kubeconfig.path);
+    this.server = readServerConfig(cluster.kubeconfig.path);
     this.directory = join(dirname(cluster.kubeconfig.path), 'files');
     this.#client = new Client(createHttpsLink(this.server).transport);
     this.#initialObjects = manifests.flatMap((text) => parseManifests(text)).map(withDefaultNamespace);
@@ -98,7 +98,7 @@ export class ResettableCluster {
   }
 
   /** Returns the objects that have changed, with null for those that are gone, and restores them. */
-  async undo(): Promise<Record<string, KubeObject | null>> {
+  async reset(): Promise<Record<string, KubeObject | null>> {
     const writeCount = (await this.#currentRevision()) - this.#revision;
     const changes = new Map<string, KubeObject | null>();
     for (const kind of this.#kinds) {
@@ -114,9 +114,9 @@ export class ResettableCluster {
         this.#kinds = [...new Set([kind, ...this.#kinds])];
       }
     }
-    const uids = [...changes.keys()].map((key) => this.#baselineObjects.get(key)?.metadata.uid);
+    const changedUids = [...changes.keys()].map((key) => this.#baselineObjects.get(key)?.metadata.uid);
     const dependents = [...this.#baselineObjects].filter(([, { metadata }]) =>
-      metadata.ownerReferences?.some(({ uid }) => uids.includes(uid)),
+      metadata.ownerReferences?.some(({ uid }) => changedUids.includes(uid)),
     );
     for (const [key, object] of new Map([...dependents, ...changes])) {
       this.#baselineObjects.delete(key);

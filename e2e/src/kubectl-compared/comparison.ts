@@ -4,7 +4,7 @@ import { goJson } from '@kubelab/api';
 import { startBuiltInKubectl } from '../built-in-kubectl.js';
 import { sleep, until } from '../run.js';
 import { ResettableCluster } from './bench.js';
-import { type Case, type Step, wordsOf } from './contract.js';
+import { type Case, type Step, splitArguments } from './contract.js';
 import { describedObjects } from './described-objects.js';
 import { knownDifferences, maskObjects, maskOutput } from './masks.js';
 import { runningObjects, staticObjects } from './objects.js';
@@ -51,7 +51,7 @@ export class Comparison {
     const runSteps = async (sequence: readonly Step[]) => {
       const outputs: string[] = [];
       for (const step of sequence) outputs.push(await this.#runStep(fixture, step));
-      const changes = needsKubelet ? {} : await fixture.undo();
+      const changes = needsKubelet ? {} : await fixture.reset();
       for (const { metadata } of Object.values(changes).filter((object) => object !== null)) {
         metadata.managedFields?.sort((a, b) =>
           `${a.manager} ${a.subresource}`.localeCompare(`${b.manager} ${b.subresource}`),
@@ -95,7 +95,7 @@ export class Comparison {
     const command =
       client === 'kubectl'
         ? this.#startStockKubectl(fixture, line, input)
-        : startBuiltInKubectl(wordsOf(line), { server, directory, input });
+        : startBuiltInKubectl(splitArguments(line), { server, directory, input });
     const mayStaySilent = /--watch-only |^debug --container.* --attach /.test(`${line} `);
     const isEndless = mayStaySilent || /^((get|events) .*--watch|debug .*--attach)( |$)/.test(line);
     const code = await (isEndless
@@ -117,7 +117,7 @@ export class Comparison {
       // A short run needs less CPU time without the garbage collector.
       GOGC: 'off',
     };
-    const child = spawn(this.#kubectlPath, wordsOf(line), { cwd: directory, env, timeout: commandMsMax });
+    const child = spawn(this.#kubectlPath, splitArguments(line), { cwd: directory, env, timeout: commandMsMax });
     const output = { stdout: '', stderr: '' };
     for (const name of ['stdout', 'stderr'] as const)
       child[name].setEncoding('utf8').on('data', (text: string) => {
@@ -147,7 +147,7 @@ async function startWithKubelet(): Promise<ResettableCluster> {
     'top pod db',
     'top node node-1',
   ])
-    await until(line, async () => (await startBuiltInKubectl(wordsOf(line), fixture).code) === 0, {
+    await until(line, async () => (await startBuiltInKubectl(splitArguments(line), fixture).code) === 0, {
       timeoutMs: 120_000,
       everyMs: 500,
     });

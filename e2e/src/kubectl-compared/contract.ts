@@ -22,7 +22,7 @@ export interface Case {
 export const parseCase = (name: string): Case => ({ name, steps: name.split(' && ').map((line) => ({ line })) });
 
 /** Splits a line at spaces outside single quotes. Within quotes, `''` stands for one literal quote. */
-export function wordsOf(line: string): string[] {
+export function splitArguments(line: string): string[] {
   return (line.match(/'(?:[^']|'')*'|\S+/g) ?? []).map((word) =>
     word.replace(/^'(.*)'$/s, '$1').replaceAll("''", "'"),
   );

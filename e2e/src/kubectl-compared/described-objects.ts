@@ -28,7 +28,7 @@ const podSpec = `automountServiceAccountToken: false, nodeSelector: { a: b, c: d
     { name: d, persistentVolumeClaim: { claimName: rich } }, { name: e, csi: { driver: a } },
     { name: f, projected: { sources: [{ secret: { name: a } }, { configMap: { name: a } }] } },
     { name: g, ephemeral: { volumeClaimTemplate: { spec: { ${pvcSpec} } } } }]`;
-const volume = (name: string, spec: string) =>
+const makePv = (name: string, spec: string) =>
   objectYaml(
     'v1 PersistentVolume',
     name,
@@ -62,15 +62,15 @@ export const describedObjects = [
     `status: { desiredReplicas: 2, conditions: [{ type: AbleToScale, status: "True", reason: Ready, message: a text }],
       currentMetrics: [{ type: Resource, resource: { name: cpu, current: { averageUtilization: 3, averageValue: 1m } } }] }`,
   ),
-  volume(
+  makePv(
     'host',
     'hostPath: { path: /a }, storageClassName: manual, claimRef: { namespace: default, name: rich }',
   ),
-  volume(
+  makePv(
     'local',
     `local: { path: /a }, nodeAffinity: { required: { nodeSelectorTerms: [{ matchExpressions: [${zoneRequirement}, ${zoneRequirement}] }] } }`,
   ),
-  volume('csi', 'csi: { driver: a, volumeHandle: b, volumeAttributes: { a: b, c: d } }'),
+  makePv('csi', 'csi: { driver: a, volumeHandle: b, volumeAttributes: { a: b, c: d } }'),
   objectYaml(
     'v1 PersistentVolumeClaim',
     'rich',

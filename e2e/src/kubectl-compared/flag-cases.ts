@@ -188,37 +188,37 @@ const flagValues: Readonly<Record<string, string>> = {
  */
 const sharedFlags = /--(server=|help|as-group|v=|request-timeout)/;
 
-function flagVariants(title: string, flag: string): string[] {
+function flagVariants(verbName: string, flag: string): string[] {
   const [, name = '', placeholder] = /--([\w-]+)(.*)/.exec(flag) ?? [];
   if (placeholder === '') return [`--${name}`, `--${name}=false`];
-  const testValues = flagValues[`${title} ${name}`] ?? flagValues[name];
-  if (testValues === undefined) throw new Error(`the comparison has no values for '${title} --${name}'`);
+  const testValues = flagValues[`${verbName} ${name}`] ?? flagValues[name];
+  if (testValues === undefined) throw new Error(`the comparison has no values for '${verbName} --${name}'`);
   return testValues.split(' ').map((value) => `--${name}=${value}`);
 }
 
-function buildCommandLine(title: string, flags: readonly string[]): string {
-  const [, subject] = verbArguments.find(([verb]) => verb.test(title)) ?? [];
-  if (subject === undefined) throw new Error(`the comparison has no arguments for '${title}'`);
+function buildCommandLine(verbName: string, flags: readonly string[]): string {
+  const [, argumentTemplate] = verbArguments.find(([verb]) => verb.test(verbName)) ?? [];
+  if (argumentTemplate === undefined) throw new Error(`the comparison has no arguments for '${verbName}'`);
   const hasFlag = (pattern: RegExp) => flags.some((flag) => pattern.test(flag));
-  const isCanI = title === 'auth can-i';
+  const isCanI = verbName === 'auth can-i';
   const adaptTargets = (targets: string) => {
     if (hasFlag(isCanI ? /^--list$/ : /^--(filename|kustomize|raw)=/)) return '';
-    if (title === 'expose') return targets;
+    if (verbName === 'expose') return targets;
     return hasFlag(/^--(.*selector=|all$)/) ? targets.replace(/ \S+$/, '') : targets;
   };
-  const defaultArguments = subject
+  const defaultArguments = argumentTemplate
     .replace(/<(.*)>/, (_all, targets: string) => adaptTargets(targets))
     .replace(/(--[\w-]+)\S*/g, (whole, name: string) => (hasFlag(new RegExp(`^${name}(=|$)`)) ? '' : whole));
-  return [title, ...flags, defaultArguments].join(' ').replace(/ +/g, ' ').trim();
+  return [verbName, ...flags, defaultArguments].join(' ').replace(/ +/g, ' ').trim();
 }
 
 /** Throws if a verb or a flag has no entry above. */
 export function generateFlagCases(): Case[] {
   const lines = verbs.flatMap((verb) => {
-    const title = titleOf(verb);
+    const verbName = titleOf(verb);
     const flags = [...verb.flags, ...commonFlags]
       .filter((flag) => !sharedFlags.test(flag))
-      .map((flag) => flagVariants(title, flag));
+      .map((flag) => flagVariants(verbName, flag));
     const pairableVariants = flags.map((variants) => variants.filter((flag, index) => index === 0 || flag.startsWith('--dry-run')));
     const pairs = pairableVariants.flatMap((firstVariants, index) =>
       firstVariants.flatMap((first) =>
@@ -228,7 +228,7 @@ export function generateFlagCases(): Case[] {
           .map((second) => [first, second]),
       ),
     );
-    return [[], ...flags.flat().map((flag) => [flag]), ...pairs].map((chosenFlags) => buildCommandLine(title, chosenFlags));
+    return [[], ...flags.flat().map((flag) => [flag]), ...pairs].map((chosenFlags) => buildCommandLine(verbName, chosenFlags));
   });
   return [...new Set(lines)].map(parseCase);
 }

@@ -2,14 +2,14 @@
 
 const metadataYaml = (name: string, extraMetadata = '') =>
   `metadata: { name: ${name}, labels: { app: ${name.split('-')[0]} }, ${extraMetadata} }`;
-export const objectYaml = (type: string, name: string, fields = '', extraMetadata = '') =>
-  `{ apiVersion: ${type.split(' ')[0]}, kind: ${type.split(' ')[1]}, ${metadataYaml(name, extraMetadata)}, ${fields} }`;
+export const objectYaml = (versionAndKind: string, name: string, fields = '', extraMetadata = '') =>
+  `{ apiVersion: ${versionAndKind.split(' ')[0]}, kind: ${versionAndKind.split(' ')[1]}, ${metadataYaml(name, extraMetadata)}, ${fields} }`;
 /** `ResettableCluster` replaces the placeholder uid with the owner's real uid. */
 const ownedBy = (kind: string, name: string) =>
   `ownerReferences: [{ apiVersion: apps/v1, kind: ${kind}, name: ${name}, uid: none, controller: true }]`;
 const containersYaml = (image = 'old') =>
   `containers: [{ name: app, image: ${image}, ports: [{ containerPort: 80 }], env: [{ name: A, value: a }] }, { name: side, image: side }]`;
-const workload = (app: string, image?: string) =>
+const workloadSpec = (app: string, image?: string) =>
   `selector: { matchLabels: { app: ${app} } }, template: { metadata: { labels: { app: ${app} } }, spec: { ${containersYaml(image)} } }`;
 const availableStatus =
   'status: { observedGeneration: 1, replicas: 1, updatedReplicas: 1, readyReplicas: 1, availableReplicas: 1, conditions: [{ type: Available, status: "True" }] }';
@@ -17,34 +17,34 @@ const makeDeployment = (name: string, extraMetadata = '') =>
   objectYaml(
     'apps/v1 Deployment',
     name,
-    `spec: { ${workload(name)} }, ${availableStatus}`,
+    `spec: { ${workloadSpec(name)} }, ${availableStatus}`,
     `annotations: { note: old, deployment.kubernetes.io/revision: "3" }, ${extraMetadata}`,
   );
 const makeRevision = (image: string, index: number) =>
   objectYaml(
     'apps/v1 ReplicaSet',
     `web-${index + 1}`,
-    `spec: { ${workload('web', image)} }`,
+    `spec: { ${workloadSpec('web', image)} }`,
     `annotations: { deployment.kubernetes.io/revision: "${index + 1}", kubernetes.io/change-cause: ${image} }, ${ownedBy('Deployment', 'web')}`,
   );
 const makePod = (name: string, spec: string, extraMetadata = '') =>
   objectYaml('v1 Pod', name, `spec: { ${containersYaml()}, automountServiceAccountToken: false, ${spec} }`, extraMetadata);
 const evictableSpec = 'nodeName: web, terminationGracePeriodSeconds: 0';
 /** lastTimestamp is far in the future, so that the Event does not expire. */
-const makeEvent = (name: string, type: string, day: number, namespace = 'default') =>
+const makeEvent = (name: string, versionAndKind: string, day: number, namespace = 'default') =>
   objectYaml(
     'v1 Event',
     name,
-    `type: ${type}, reason: Seen, message: a text, count: ${day}, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2999-01-0${day}T00:00:00Z", involvedObject: { apiVersion: v1, kind: Pod, name: ${name}, namespace: ${namespace} }`,
+    `type: ${versionAndKind}, reason: Seen, message: a text, count: ${day}, firstTimestamp: "2020-01-01T00:00:00Z", lastTimestamp: "2999-01-0${day}T00:00:00Z", involvedObject: { apiVersion: v1, kind: Pod, name: ${name}, namespace: ${namespace} }`,
     `namespace: ${namespace}`,
   );
 const jobSpec = `template: { spec: { restartPolicy: Never, ${containersYaml()} } }`;
-const widget = (name: string, spec: unknown) =>
+const makeWidget = (name: string, spec: unknown) =>
   objectYaml('example.com/v1 Widget', name, `spec: ${JSON.stringify(spec)}`);
 const rbacApi = 'rbac.authorization.k8s.io/v1';
 
 /** The document against which the JSONPath cases are evaluated. */
-export const sample = {
+export const jsonPathSample = {
   a: [
     { n: 1, s: 'x', f: 1.5, b: true, a: [1, 2, 3] },
     { n: -2, s: 'y<z', f: 0.00001, b: false, a: [] },
@@ -100,10 +100,10 @@ export const staticObjects = [
   makeDeployment('web'),
   makeDeployment('db'),
   makeDeployment('web', 'namespace: other'),
-  objectYaml('apps/v1 Deployment', 'paused', `spec: { paused: true, ${workload('paused')} }`),
+  objectYaml('apps/v1 Deployment', 'paused', `spec: { paused: true, ${workloadSpec('paused')} }`),
   ...['first', 'second', 'old'].map(makeRevision),
-  objectYaml('apps/v1 DaemonSet', 'agent', `spec: { ${workload('agent')} }`),
-  objectYaml('apps/v1 StatefulSet', 'store', `spec: { ${workload('store')} }`),
+  objectYaml('apps/v1 DaemonSet', 'agent', `spec: { ${workloadSpec('agent')} }`),
+  objectYaml('apps/v1 StatefulSet', 'store', `spec: { ${workloadSpec('store')} }`),
   objectYaml('batch/v1 CronJob', 'web', `spec: { schedule: "0 0 * * *", jobTemplate: { spec: { ${jobSpec} } } }`),
   objectYaml('batch/v1 Job', 'web', `spec: { ${jobSpec} }`),
   makePod('web', 'nodeName: db'),
@@ -137,9 +137,9 @@ export const staticObjects = [
     'roleRef: { kind: Role, name: reader }, subjects: [{ kind: User, name: ada }]',
   ),
   signingRequest,
-  widget('sample', sample),
-  widget('texts', { texts: trickyYamlStrings, a10: 1, a9: 2, aB: 3, a_: 4, on: 5 }),
-  ...['2', '500m', '1500m', '1'].map((size, index) => widget(`w${index * 4}`, { size, n: [3, -10, -2, 20][index] })),
+  makeWidget('sample', jsonPathSample),
+  makeWidget('texts', { texts: trickyYamlStrings, a10: 1, a9: 2, aB: 3, a_: 4, on: 5 }),
+  ...['2', '500m', '1500m', '1'].map((size, index) => makeWidget(`w${index * 4}`, { size, n: [3, -10, -2, 20][index] })),
 ];
 
 const loggingContainer = (name: string, lastCommand: string) =>
@@ -154,7 +154,7 @@ export const runningObjects = [
 ];
 
 const joinDocuments = (...documents: string[]) => documents.map((text) => `---\n${text}\n`).join('');
-const makeUpdatedDeployment = (name: string) => objectYaml('apps/v1 Deployment', name, `spec: { ${workload(name, 'new')} }`);
+const makeUpdatedDeployment = (name: string) => objectYaml('apps/v1 Deployment', name, `spec: { ${workloadSpec(name, 'new')} }`);
 const configMapWithBom = (name: string) => `\ufeffapiVersion: v1\nkind: ConfigMap\n${metadataYaml(name)}\n`;
 
 export const fixtureFiles: Readonly<Record<string, string>> = {

@@ -3,13 +3,13 @@
 import { JsonPathError, parseJsonPathTemplate } from '@kubelab/api';
 import type { Random } from '@kubelab/world';
 import type { Case, Step } from './contract.js';
-import { sample } from './objects.js';
+import { jsonPathSample } from './objects.js';
 
 function createPickers(random: Random) {
   return {
     pick: <T>(...options: T[]) => options[random.int(options.length)],
     /** Returns a random subset in random order. */
-    some: <T>(...items: T[]) =>
+    subset: <T>(...items: T[]) =>
       items
         .map((item) => ({ item, place: random.next() }))
         .filter(({ place }) => place < 0.7)
@@ -19,32 +19,32 @@ function createPickers(random: Random) {
 }
 
 function randomManifests(random: Random, hasNulls: boolean) {
-  const { pick, some } = createPickers(random);
+  const { pick, subset } = createPickers(random);
   const maybe = <T>(value: T) => pick(value, value, value, undefined, hasNulls ? null : undefined);
   const pickMap = () => maybe({ a: maybe(pick('1', '2')), b: maybe('3') });
   const pickResources = () => maybe({ cpu: maybe(pick<unknown>(0.5, '1')), memory: maybe('1Gi') });
   const makeContainer = (name: string) => ({
     name,
     image: pick('a', 'b'),
-    args: maybe(some('x', 'y')),
-    env: maybe(some('A', 'B', 'C').map((key) => ({ name: key, value: maybe(pick('1', '2')) }))),
+    args: maybe(subset('x', 'y')),
+    env: maybe(subset('A', 'B', 'C').map((key) => ({ name: key, value: maybe(pick('1', '2')) }))),
     resources: maybe({ limits: pickResources() }),
   });
-  const volume = (name: string) => ({ name, ...pick<object>({ emptyDir: {} }, { configMap: { name } }) });
+  const makeVolume = (name: string) => ({ name, ...pick<object>({ emptyDir: {} }, { configMap: { name } }) });
   const metadata = {
     name: 'new',
     labels: pickMap(),
     annotations: pickMap(),
-    finalizers: maybe(some('a.b/c', 'a.b/d')),
+    finalizers: maybe(subset('a.b/c', 'a.b/d')),
   };
   const labels = { app: 'new' };
   const podSpec = {
-    containers: ['app', ...some('b', 'c')].map(makeContainer),
-    volumes: maybe(some('v', 'w').map(volume)),
+    containers: ['app', ...subset('b', 'c')].map(makeContainer),
+    volumes: maybe(subset('v', 'w').map(makeVolume)),
     nodeSelector: pickMap(),
   };
   const strategy = maybe({ type: pick('Recreate', 'RollingUpdate') });
-  const ports = [80, ...some(81, 82)].map((port) => ({
+  const ports = [80, ...subset(81, 82)].map((port) => ({
     name: `p${port}`,
     port,
     targetPort: maybe(pick(1, 2)),
@@ -74,7 +74,7 @@ function randomManifests(random: Random, hasNulls: boolean) {
       apiVersion: 'example.com/v1',
       kind: 'Widget',
       metadata,
-      spec: maybe({ map: pickMap(), list: maybe(some({ a: 1 }, { a: 2 })) }),
+      spec: maybe({ map: pickMap(), list: maybe(subset({ a: 1 }, { a: 2 })) }),
     },
   ];
 }
@@ -117,7 +117,7 @@ export function generateApplyCase(random: Random, caseNumber: number): Case {
   };
 }
 
-function template(random: Random): string {
+function randomTemplate(random: Random): string {
   const { pick } = createPickers(random);
   const pickWord = (words: string) => pick(...words.split(' '));
   const pickField = () =>
@@ -125,13 +125,13 @@ function template(random: Random): string {
   const pickBound = () => pickWord('  0 1 2 3 -1 -2 -4');
   const pickFilter = () =>
     `[?(@${pickField()}${pick('', `${pickWord('== == != < <= > >= =')}${pick('', ' ')}${pickWord('1 -2 1.5 1.0 "x" \'x\' "" true @.n x')}`)})]`;
-  const subscript = () =>
+  const pickSubscript = () =>
     pick('[*]', `[${pickBound()}]`, `[${pickBound()}:${pickBound()}]`, `[::${pickBound()}]`, '[0,2]', pickFilter(), pickFilter());
   const pickPathSteps = () =>
-    Array.from({ length: random.int(3) }, () => pick(pickField(), pickField(), subscript())).join('');
+    Array.from({ length: random.int(3) }, () => pick(pickField(), pickField(), pickSubscript())).join('');
   // Go iterates over maps in random order, so `.*` and `..` appear only at the end of a path. There they
   // affect the order of the results, but not which values are selected.
-  const path = `${pickWord('.spec $.spec @.spec')}${pick(`.a${subscript()}`, `.a${subscript()}`, '.m', '')}${pickPathSteps()}`;
+  const path = `${pickWord('.spec $.spec @.spec')}${pick(`.a${pickSubscript()}`, `.a${pickSubscript()}`, '.m', '')}${pickPathSteps()}`;
   const plainTemplate = `{${path}${pickWord('    .* ..n ..s')}}`;
   const malformedTemplate = `{${path}${pickWord('[ ] " ["a"] [?(@.n .... , }{end }{odd }{')}}`;
   return (
@@ -148,7 +148,7 @@ function template(random: Random): string {
 
 function templateFails(text: string): boolean {
   try {
-    parseJsonPathTemplate(text)({ spec: sample });
+    parseJsonPathTemplate(text)({ spec: jsonPathSample });
     return false;
   } catch (error) {
     if (error instanceof JsonPathError) return true;
@@ -161,7 +161,7 @@ function templateFails(text: string): boolean {
  * invalid templates each get a separate command.
  */
 export function generateJsonPathCase(random: Random, caseNumber: number): Case {
-  const templates = Array.from({ length: 100 }, () => template(random));
+  const templates = Array.from({ length: 100 }, () => randomTemplate(random));
   const commands = [templates.filter((text) => !templateFails(text)).join('{"\\n"}'), ...templates.filter(templateFails).slice(0, 4)];
   const steps = commands.map((text) => ({
     line: `get widget sample -o 'jsonpath=${text.replaceAll("'", "''")}'`,

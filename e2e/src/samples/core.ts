@@ -92,7 +92,7 @@ export const policySamples: readonly Sample[] = [
     kind: 'v1 LimitRange',
     body: `{spec: {limits: [{type: Container, min: {cpu: 1}, max: {cpu: 4}, default: {cpu: 2}, defaultRequest: {cpu: 2},
       maxLimitRequestRatio: {cpu: 2}}, {type: Pod, max: {memory: 1Gi}}, {type: PersistentVolumeClaim, min: {storage: 1Gi}}]}}`,
-    unordered: true,
+    sortCauses: true,
   },
   {
     kind: 'v1 ResourceQuota',
@@ -147,6 +147,6 @@ export const nodeSamples: readonly Sample[] = [
         taints: [{key: a, value: b, effect: NoSchedule}, {key: node.kubernetes.io/not-ready, effect: NoSchedule}]},
       status: {capacity: {cpu: 1, pods: 1}, allocatable: {cpu: 1}, addresses: [{type: InternalIP, address: a}],
         conditions: [{type: Ready, status: 'False'}], nodeInfo: {swap: {capacity: 1}}}}`,
-    skip: ['spec.taints.1'],
+    skippedPaths: ['spec.taints.1'],
   },
 ];

@@ -10,13 +10,13 @@ const ruleFields =
   'apiGroups: [fields.invalid], apiVersions: [v1], resources: [things], operations: [CREATE], scope: Cluster';
 const matchFields = 'matchPolicy: Exact, namespaceSelector: {matchLabels: {a: b}}, objectSelector: {}';
 const matchConditions = "matchConditions: [{name: a, expression: 'true'}]";
-const webhook =
+const webhookFields =
   'name: a.b.c, admissionReviewVersions: [v1], sideEffects: None, failurePolicy: Ignore, timeoutSeconds: 1';
 
 export const admissionSamples: readonly Sample[] = [
   {
     kind: `${admissionApiVersion} ValidatingWebhookConfiguration`,
-    body: `{webhooks: [{${webhook}, rules: [{${ruleFields}}], ${matchFields}, ${matchConditions},
+    body: `{webhooks: [{${webhookFields}, rules: [{${ruleFields}}], ${matchFields}, ${matchConditions},
       clientConfig: {service: {namespace: a, name: a, path: /a, port: 443}}}]}`,
     extraValues: {
       'webhooks.0.sideEffects': ['Some'],
@@ -33,7 +33,7 @@ export const admissionSamples: readonly Sample[] = [
   },
   {
     kind: `${admissionApiVersion} MutatingWebhookConfiguration`,
-    body: `{webhooks: [{${webhook}, reinvocationPolicy: IfNeeded, clientConfig: {url: 'https://a.invalid/b'}}]}`,
+    body: `{webhooks: [{${webhookFields}, reinvocationPolicy: IfNeeded, clientConfig: {url: 'https://a.invalid/b'}}]}`,
     extraValues: { 'webhooks.0.clientConfig.url': ['http://a@b.invalid/?c#d'] },
   },
   {
@@ -97,15 +97,15 @@ export const serverSamples: readonly Sample[] = [
 ];
 
 const resourceApiVersion = 'resource.k8s.io/v1';
-const selectors = "selectors: [{cel: {expression: 'true'}}]";
+const celSelectors = "selectors: [{cel: {expression: 'true'}}]";
 const opaqueConfig = 'opaque: {driver: a.io, parameters: {a: b}}';
 const deviceFields = 'driver: a.io, pool: a, device: a';
 
-const slice = `{spec: {driver: a.io, nodeName: a, pool: {name: a, generation: 1, resourceSliceCount: 1},
+const resourceSliceBody = `{spec: {driver: a.io, nodeName: a, pool: {name: a, generation: 1, resourceSliceCount: 1},
   devices: [{name: a, attributes: {a: {string: a}, b: {version: 1.0.0}}, capacity: {c: {value: 1}}}]}}`;
 
 export const deviceSamples: readonly Sample[] = [
-  { kind: `${resourceApiVersion} DeviceClass`, body: `{spec: {${selectors}, config: [{${opaqueConfig}}]}}` },
+  { kind: `${resourceApiVersion} DeviceClass`, body: `{spec: {${celSelectors}, config: [{${opaqueConfig}}]}}` },
   {
     kind: `${resourceApiVersion} ResourceClaim`,
     body: `{spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a, allocationMode: ExactCount, count: 1}},
@@ -122,16 +122,16 @@ export const deviceSamples: readonly Sample[] = [
   },
   {
     kind: `${resourceApiVersion} ResourceClaim`,
-    body: `{spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a, ${selectors}}}]}}}`,
+    body: `{spec: {devices: {requests: [{name: a, exactly: {deviceClassName: a, ${celSelectors}}}]}}}`,
     onlyPaths: ['spec.devices.requests.0.exactly.selectors'],
     createOnly: true,
   },
-  { kind: `${resourceApiVersion} ResourceSlice`, body: slice, createOnly: true },
+  { kind: `${resourceApiVersion} ResourceSlice`, body: resourceSliceBody, createOnly: true },
   // Updates cover only some fields: unlike kubelab, Kubernetes increments the generation when an update sets
   // a disabled field (docs/reference/differences.md).
   {
     kind: `${resourceApiVersion} ResourceSlice`,
-    body: slice,
+    body: resourceSliceBody,
     onlyPaths: ['spec.driver', 'spec.nodeName', 'spec.pool', 'spec.devices.0.attributes'],
   },
 ];

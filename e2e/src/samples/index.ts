@@ -3,7 +3,7 @@ import { admissionSamples, deviceSamples, serverSamples } from './extensions.js'
 import { networkSamples, serviceSamples } from './network.js';
 import { containerSamples, podSamples } from './pods.js';
 import type { Sample } from './sample.js';
-import { subjectOf } from './sample.js';
+import { parseSample } from './sample.js';
 import { podVolumeSamples, storageSamples, volumeSamples } from './storage.js';
 import { appSamples, batchSamples, scalingSamples } from './workloads.js';
 
@@ -27,7 +27,7 @@ export const sampleGroups: Readonly<Record<string, readonly Sample[]>> = {
 };
 
 export { inertPodFields } from './parts.js';
-export { type Sample, type Subject, subjectOf } from './sample.js';
+export { type Sample, type ParsedSample, parseSample } from './sample.js';
 export {
   appSamples,
   batchSamples,
@@ -48,6 +48,6 @@ export function validObject(kind: string, namespace: string): Record<string, unk
     .flat()
     .find((sample) => sample.kind === kind && sample.onlyPaths === undefined);
   if (sample === undefined) throw new Error(`there is no sample of ${kind}`);
-  const { metadata: _metadata, status: _status, ...object } = subjectOf(sample, namespace, 0).object;
+  const { metadata: _metadata, status: _status, ...object } = parseSample(sample, namespace, 0).object;
   return object;
 }

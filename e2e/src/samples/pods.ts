@@ -16,13 +16,13 @@ function containerSample(fields: string, onlyPaths: readonly string[], extraValu
     `containers: [{name: c, image: 'i:1', ${fields}}], resourceClaims: [{name: gpu, resourceClaimName: gpu}],
      volumes: [{name: v, emptyDir: {}}, {name: w, persistentVolumeClaim: {claimName: w}}]`,
     onlyPaths.map((path) => `containers.0.${path}`),
-    { extraValues: Object.fromEntries(entries), unordered: onlyPaths.includes('resources') },
+    { extraValues: Object.fromEntries(entries), sortCauses: onlyPaths.includes('resources') },
   );
 }
 
-const security = `runAsUser: 1, runAsGroup: 1, runAsNonRoot: true, seLinuxOptions: {level: s0},
+const securityFields = `runAsUser: 1, runAsGroup: 1, runAsNonRoot: true, seLinuxOptions: {level: s0},
   seccompProfile: {type: Localhost, localhostProfile: p}, appArmorProfile: {type: Localhost, localhostProfile: p}`;
-const windows =
+const windowsOptions =
   'windowsOptions: {gmsaCredentialSpecName: a, gmsaCredentialSpec: b, runAsUserName: c, hostProcess: false}';
 
 export const containerSamples: readonly Sample[] = [
@@ -111,7 +111,7 @@ export const containerSamples: readonly Sample[] = [
     },
   ),
   containerSample(
-    `securityContext: {${security}, ${windows}, allowPrivilegeEscalation: false, procMount: Default, capabilities: {add: [a]}}`,
+    `securityContext: {${securityFields}, ${windowsOptions}, allowPrivilegeEscalation: false, procMount: Default, capabilities: {add: [a]}}`,
     ['securityContext'],
     {
       'securityContext.procMount': ['Unmasked'],
@@ -150,7 +150,7 @@ export const podSamples: readonly Sample[] = [
       resourceClaims: [{name: a, resourceClaimName: a}, {name: b, resourceClaimTemplateName: b}],
       tolerations: [{key: a, operator: Equal, value: b, effect: NoExecute, tolerationSeconds: 5}, {operator: Exists},
         {operator: Exists, effect: NoExecute}]}}`,
-    skip: ['spec.containers'],
+    skippedPaths: ['spec.containers'],
     extraValues: {
       'metadata.name': ['a.b'],
       'metadata.annotations': specialAnnotations,
@@ -166,7 +166,7 @@ export const podSamples: readonly Sample[] = [
   },
   podSample(
     `${containers}, shareProcessNamespace: true, hostUsers: false,
-     securityContext: {${security}, ${windows}, fsGroup: 1, supplementalGroups: [1], fsGroupChangePolicy: Always,
+     securityContext: {${securityFields}, ${windowsOptions}, fsGroup: 1, supplementalGroups: [1], fsGroupChangePolicy: Always,
        supplementalGroupsPolicy: Strict, seLinuxChangePolicy: Recursive, sysctls: [{name: net.a, value: b}, {name: kernel.sem, value: b}]}`,
     ['securityContext', 'hostPID', 'hostIPC', 'hostNetwork', 'os'],
     {
@@ -178,7 +178,7 @@ export const podSamples: readonly Sample[] = [
     },
   ),
   podSample(
-    `containers: [{name: c, image: 'i:1', securityContext: {${security}, ${windows}, privileged: false, capabilities: {},
+    `containers: [{name: c, image: 'i:1', securityContext: {${securityFields}, ${windowsOptions}, privileged: false, capabilities: {},
        readOnlyRootFilesystem: true, allowPrivilegeEscalation: true, procMount: Default}}]`,
     ['os'],
     { extraValues: { 'spec.os': [{ name: 'windows' }], 'metadata.annotations': specialAnnotations } },
@@ -186,7 +186,7 @@ export const podSamples: readonly Sample[] = [
   podSample(
     `containers: [{name: c, image: 'i:1', resources: {limits: {cpu: 1}}}], resources: {limits: {cpu: 2, memory: 1Gi}, requests: {cpu: 1}}`,
     ['resources'],
-    { unordered: true, extraValues: { 'spec.os': [{ name: 'windows' }] } },
+    { sortCauses: true, extraValues: { 'spec.os': [{ name: 'windows' }] } },
   ),
   podSample(
     `${containers}, schedulingGates: [{name: a}], affinity: {nodeAffinity: {
@@ -225,7 +225,7 @@ export const podSamples: readonly Sample[] = [
     kind: 'v1 PodTemplate',
     body: `{template: {metadata: {labels: {a: b}, annotations: {a: b}}, spec: {${containers}, overhead: {cpu: 1},
       serviceAccountName: a, priorityClassName: a, runtimeClassName: a, preemptionPolicy: Never, nodeName: a}}}`,
-    skip: ['template.spec.containers'],
+    skippedPaths: ['template.spec.containers'],
     extraValues: { 'template.metadata.annotations': specialAnnotations, 'template.spec.containers.0.image': [' i'] },
   },
 ];

@@ -12,7 +12,7 @@ export interface Sample {
   /** Only these fields and their descendants are mutated. Default: all. */
   readonly onlyPaths?: readonly string[];
   /** The fields below these paths are not mutated, because another sample covers them. */
-  readonly skip?: readonly string[];
+  readonly skippedPaths?: readonly string[];
   /** These paths are never mutated. */
   readonly fixedPaths?: readonly string[];
   /** Additional values to try in create and update requests, by path. */
@@ -22,18 +22,18 @@ export interface Sample {
   /**
    * Sorts the causes of a validation error, because Kubernetes validates this kind's maps in random order.
    */
-  readonly unordered?: boolean;
+  readonly sortCauses?: boolean;
 }
 
 /** A sample with its kind and its parsed object. */
-export interface Subject {
+export interface ParsedSample {
   readonly sample: Sample;
   readonly kind: KindInfo;
   readonly object: KubeObject;
 }
 
 /** Parses a sample's YAML. The object is named after the namespace, unless the sample has a name. */
-export function subjectOf(sample: Sample, namespace: string, position: number): Subject {
+export function parseSample(sample: Sample, namespace: string, position: number): ParsedSample {
   const [apiVersion = '', kindName = ''] = sample.kind.split(' ');
   const [version = '', group = ''] = apiVersion.split('/').reverse();
   const kind = findKind({ group, version, kind: kindName });

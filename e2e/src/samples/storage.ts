@@ -6,8 +6,8 @@ import type { Sample } from './sample.js';
 
 const itemsField = 'items: [{key: a, path: a, mode: 256}]';
 const pvcFields = 'accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}';
-const volume = 'accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}';
-const secret = '{name: a, namespace: b}';
+const pvFields = 'accessModes: [ReadWriteOnce], capacity: {storage: 1Gi}';
+const secretRef = '{name: a, namespace: b}';
 
 /** Sources that pods and PersistentVolumes have in common. */
 const sharedSources = [
@@ -45,9 +45,9 @@ const podSources = [
   'csi: {driver: a.io, nodePublishSecretRef: {name: a}}',
   `ephemeral: {volumeClaimTemplate: {metadata: {labels: {a: b}}, spec: {${pvcFields}}}}`,
 ];
-const volumeSources = [
+const pvSources = [
   'local: {path: /a}',
-  `csi: {driver: a.io, volumeHandle: a, controllerPublishSecretRef: ${secret}, nodeExpandSecretRef: ${secret}}`,
+  `csi: {driver: a.io, volumeHandle: a, controllerPublishSecretRef: ${secretRef}, nodeExpandSecretRef: ${secretRef}}`,
 ];
 const sourceTypeOf = (source: string) => source.slice(0, source.indexOf(':'));
 
@@ -64,7 +64,7 @@ export const podVolumeSamples: readonly Sample[] = [
 export const volumeSamples: readonly Sample[] = [
   {
     kind: 'v1 PersistentVolume',
-    body: `{spec: {${volume}, hostPath: {path: /}, storageClassName: fields, volumeMode: Block,
+    body: `{spec: {${pvFields}, hostPath: {path: /}, storageClassName: fields, volumeMode: Block,
         persistentVolumeReclaimPolicy: Retain, nodeAffinity: {required: ${nodeSelector}}},
       status: {phase: Released}}`,
     extraValues: {
@@ -73,9 +73,9 @@ export const volumeSamples: readonly Sample[] = [
       'metadata.annotations': [{ 'volume.beta.kubernetes.io/storage-class': 'a' }],
     },
   },
-  ...[...volumeSources, ...sharedSources].map((source) => ({
+  ...[...pvSources, ...sharedSources].map((source) => ({
     kind: 'v1 PersistentVolume',
-    body: `{spec: {${volume}, ${source}, nodeAffinity: {required: ${nodeSelector}}}}`,
+    body: `{spec: {${pvFields}, ${source}, nodeAffinity: {required: ${nodeSelector}}}}`,
     onlyPaths: [`spec.${sourceTypeOf(source)}`],
     extraValues: { 'spec.nodeAffinity': [undefined], 'spec.persistentVolumeReclaimPolicy': ['Recycle'] },
     createOnly: true,

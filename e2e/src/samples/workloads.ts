@@ -3,7 +3,7 @@
 import { conditions, containers, selector, timestamp } from './parts.js';
 import type { Sample } from './sample.js';
 
-const template = (restartPolicy: string) =>
+const podTemplateYaml = (restartPolicy: string) =>
   `template: {metadata: {labels: {a: b}}, spec: {${containers}, restartPolicy: ${restartPolicy}, nodeSelector: {fields: none}}}`;
 const statusFields = `replicas: 2, readyReplicas: 1, availableReplicas: 1, observedGeneration: 1, conditions: ${conditions}`;
 
@@ -11,7 +11,7 @@ const statusFields = `replicas: 2, readyReplicas: 1, availableReplicas: 1, obser
  * Builds a workload sample. Only a few fields of its pod template are mutated, because pods.ts covers the
  * rest.
  */
-function workload(kind: string, body: string, extraValues: Sample['extraValues'] = {}, podSpecPath = 'spec.template.spec'): Sample {
+function workloadSample(kind: string, body: string, extraValues: Sample['extraValues'] = {}, podSpecPath = 'spec.template.spec'): Sample {
   const templateValues = {
     'metadata.name': ['a.b', 'a'.repeat(53), 'a'.repeat(63), 'a'.repeat(64)],
     [`${podSpecPath}.restartPolicy`]: [undefined, 'Never', 'OnFailure', 'Other'],
@@ -20,33 +20,33 @@ function workload(kind: string, body: string, extraValues: Sample['extraValues']
     [`${podSpecPath}.containers.0.volumeMounts`]: [[{ name: 'data', mountPath: '/a' }]],
     [`${podSpecPath}.nodeSelector`]: [{ 'beta.kubernetes.io/os': 'linux' }],
   };
-  return { kind, body, skip: [podSpecPath], extraValues: { ...templateValues, ...extraValues } };
+  return { kind, body, skippedPaths: [podSpecPath], extraValues: { ...templateValues, ...extraValues } };
 }
 
 export const appSamples: readonly Sample[] = [
-  workload(
+  workloadSample(
     'apps/v1 Deployment',
-    `{spec: {replicas: 0, paused: true, selector: ${selector}, ${template('Always')}, minReadySeconds: 1, progressDeadlineSeconds: 5,
+    `{spec: {replicas: 0, paused: true, selector: ${selector}, ${podTemplateYaml('Always')}, minReadySeconds: 1, progressDeadlineSeconds: 5,
       strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}}, status: {${statusFields}}}`,
     { 'spec.strategy.type': ['Recreate'] },
   ),
-  workload(
+  workloadSample(
     'apps/v1 ReplicaSet',
-    `{spec: {replicas: 0, selector: {matchLabels: {a: b}}, ${template('Always')}}, status: {${statusFields}}}`,
+    `{spec: {replicas: 0, selector: {matchLabels: {a: b}}, ${podTemplateYaml('Always')}}, status: {${statusFields}}}`,
   ),
-  workload(
+  workloadSample(
     'v1 ReplicationController',
-    `{spec: {replicas: 0, selector: {a: b}, ${template('Always')}}, status: {${statusFields}}}`,
+    `{spec: {replicas: 0, selector: {a: b}, ${podTemplateYaml('Always')}}, status: {${statusFields}}}`,
   ),
-  workload(
+  workloadSample(
     'apps/v1 DaemonSet',
-    `{spec: {selector: {matchLabels: {a: b}}, ${template('Always')},
+    `{spec: {selector: {matchLabels: {a: b}}, ${podTemplateYaml('Always')},
       updateStrategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 1}}}, status: {numberReady: 1}}`,
     { 'spec.updateStrategy.type': ['OnDelete'] },
   ),
-  workload(
+  workloadSample(
     'apps/v1 StatefulSet',
-    `{spec: {replicas: 0, selector: {matchLabels: {a: b}}, ${template('Always')}, serviceName: a, podManagementPolicy: Parallel,
+    `{spec: {replicas: 0, selector: {matchLabels: {a: b}}, ${podTemplateYaml('Always')}, serviceName: a, podManagementPolicy: Parallel,
       ordinals: {start: 1}, updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 1}},
       persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete, whenScaled: Retain},
       volumeClaimTemplates: [{metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}]},
@@ -58,9 +58,9 @@ export const appSamples: readonly Sample[] = [
 
 export const batchSamples: readonly Sample[] = [
   {
-    ...workload(
+    ...workloadSample(
       'batch/v1 Job',
-      `{spec: {${template('Never')}, managedBy: a.io/b, completionMode: Indexed, completions: 5, parallelism: 2, backoffLimitPerIndex: 1,
+      `{spec: {${podTemplateYaml('Never')}, managedBy: a.io/b, completionMode: Indexed, completions: 5, parallelism: 2, backoffLimitPerIndex: 1,
         maxFailedIndexes: 2, podReplacementPolicy: Failed, successPolicy: {rules: [{succeededIndexes: 0-2, succeededCount: 1}]},
         podFailurePolicy: {rules: [{action: FailIndex, onExitCodes: {containerName: c, operator: In, values: [1, 2]}},
           {action: Ignore, onPodConditions: [{type: DisruptionTarget, status: 'True'}]}]}},
@@ -72,19 +72,19 @@ export const batchSamples: readonly Sample[] = [
     // (docs/reference/differences.md).
     fixedPaths: ['spec.completions'],
   },
-  workload(
+  workloadSample(
     'batch/v1 Job',
-    `{spec: {${template('OnFailure')}, suspend: true, manualSelector: true, selector: {matchLabels: {a: b}},
+    `{spec: {${podTemplateYaml('OnFailure')}, suspend: true, manualSelector: true, selector: {matchLabels: {a: b}},
       completionMode: NonIndexed, podReplacementPolicy: TerminatingOrFailed}}`,
   ),
   {
     kind: 'batch/v1 Job',
-    body: `{spec: {${template('Never')}, suspend: true, completionMode: Indexed, completions: 2, parallelism: 3, backoffLimitPerIndex: 1}}`,
+    body: `{spec: {${podTemplateYaml('Never')}, suspend: true, completionMode: Indexed, completions: 2, parallelism: 3, backoffLimitPerIndex: 1}}`,
     onlyPaths: ['spec.completions'],
   },
-  workload(
+  workloadSample(
     'batch/v1 CronJob',
-    `{spec: {schedule: '0 0 1 1 *', suspend: true, timeZone: Etc/UTC, concurrencyPolicy: Forbid, jobTemplate: {spec: {${template('Never')}}}},
+    `{spec: {schedule: '0 0 1 1 *', suspend: true, timeZone: Etc/UTC, concurrencyPolicy: Forbid, jobTemplate: {spec: {${podTemplateYaml('Never')}}}},
       status: {active: [{name: a}], lastScheduleTime: ${timestamp}}}`,
     {
       'spec.schedule': [
@@ -119,7 +119,7 @@ export const scalingSamples: readonly Sample[] = [
         behavior: {scaleUp: {stabilizationWindowSeconds: 1, selectPolicy: Min, policies: [{type: Pods, value: 1, periodSeconds: 1}]}}},
       status: {currentReplicas: 1, desiredReplicas: 1}}`,
     extraValues: { 'spec.metrics.4.external.target.value': ['1'] },
-    unordered: true,
+    sortCauses: true,
   },
   {
     kind: 'autoscaling/v1 HorizontalPodAutoscaler',

@@ -6,7 +6,7 @@ import { mkdirSync, readFileSync, symlinkSync, truncateSync, writeFileSync } fro
 import { type AddressInfo, createServer } from 'node:net';
 import { join } from 'node:path';
 import t from 'tap';
-import { serverOf, startBuiltInKubectl } from '../../src/built-in-kubectl.js';
+import { readServerConfig, startBuiltInKubectl } from '../../src/built-in-kubectl.js';
 import { root } from '../../src/cluster.js';
 import { embeddedCluster } from '../../src/embedded-cluster.js';
 import { missingKubectl } from '../../src/kubectl.js';
@@ -18,7 +18,7 @@ const cluster = embeddedCluster({ nodes: 2 });
 t.teardown(() => cluster.remove());
 await cluster.up();
 
-const server = serverOf(cluster.kubeconfig);
+const server = readServerConfig(cluster.kubeconfig);
 const waitFor = (description: string, condition: () => Promise<boolean>) =>
   until(description, condition, { timeoutMs: 40_000, everyMs: 20 });
 
@@ -27,7 +27,7 @@ function startKubectl(args: readonly string[], options: { input?: string; inputI
   const outputLines = code.then((exitCode) => toTranscriptLines(output.combined, exitCode));
   return {
     outputLines,
-    shows: (pattern: RegExp) => waitFor(`${pattern} is printed`, async () => pattern.test(output.combined)),
+    waitForOutput: (pattern: RegExp) => waitFor(`${pattern} is printed`, async () => pattern.test(output.combined)),
   };
 }
 
@@ -69,10 +69,10 @@ t.test('watches and logs are followed, and exec gives a terminal', async (t) => 
       await startInNamespace('run', 'talk', '--image=busybox', '--restart=Never', '--', '-c', script).outputLines
     ).includes('pod/talk created'),
   );
-  await watch.shows(/^NAME .*\n(talk .*\n)*talk +1\/1 +Running/);
-  await startInNamespace('events', '--for=pod/talk', '-w').shows(/Normal +Scheduled +Pod\/talk/);
+  await watch.waitForOutput(/^NAME .*\n(talk .*\n)*talk +1\/1 +Running/);
+  await startInNamespace('events', '--for=pod/talk', '-w').waitForOutput(/Normal +Scheduled +Pod\/talk/);
   const logs = startInNamespace('logs', '-f', 'talk');
-  await logs.shows(/first/);
+  await logs.waitForOutput(/first/);
   t.match((await startInNamespace('exec', '-it', 'talk', '--', 'tty').outputLines).join(), /\/dev\/pts\/\d/);
   const deletionWait = startInNamespace('wait', '--for=delete', 'pod/talk');
   writeFileSync(join(cluster.directory, 'go'), '');
@@ -113,13 +113,13 @@ const configMapYaml = (name: string, data: string) =>
   `---\n{ apiVersion: v1, kind: ConfigMap, metadata: { name: ${name}, labels: { app: ${name} } }, data: ${data} }\n`;
 
 t.test('a selector narrows the objects of a file', async (t) => {
-  const two = configMapYaml('web', '{}') + configMapYaml('db', '{}');
-  await kubectl('apply -f -', two);
-  t.match(await kubectl('get -f - -l app=web --no-headers', two), /^web .*$/);
-  t.equal(await kubectl('label -f - -l app=web a=b', two), 'configmap/web labeled');
-  t.match(await kubectl('delete -f - --field-selector=metadata.name=web', two), /^error: .* refuses/);
-  t.equal(await kubectl('delete -f - -l app=web -o name', two), 'configmap/web');
-  t.equal(await kubectl('get -f - --ignore-not-found -o name', two), 'configmap/db');
+  const twoConfigMaps = configMapYaml('web', '{}') + configMapYaml('db', '{}');
+  await kubectl('apply -f -', twoConfigMaps);
+  t.match(await kubectl('get -f - -l app=web --no-headers', twoConfigMaps), /^web .*$/);
+  t.equal(await kubectl('label -f - -l app=web a=b', twoConfigMaps), 'configmap/web labeled');
+  t.match(await kubectl('delete -f - --field-selector=metadata.name=web', twoConfigMaps), /^error: .* refuses/);
+  t.equal(await kubectl('delete -f - -l app=web -o name', twoConfigMaps), 'configmap/web');
+  t.equal(await kubectl('get -f - --ignore-not-found -o name', twoConfigMaps), 'configmap/db');
 });
 
 t.test('apply removes nulls and dropped keys, whoever applied or changed them', async (t) => {
@@ -140,11 +140,11 @@ t.test('apply removes nulls and dropped keys, whoever applied or changed them', 
 });
 
 t.test('--sort-by orders quantities numerically, and --for accepts a quoted value', async (t) => {
-  const sizes = ['2', '500m', '-1', '1500m', '-3']
+  const sizedConfigMaps = ['2', '500m', '-1', '1500m', '-3']
     .map((size, at) => configMapYaml(`s${at}`, `{ size: "${size}" }`))
     .join('');
-  await kubectl('create -f -', sizes);
-  t.equal(await kubectl('get -f - --sort-by=data.size -o jsonpath={..size}', sizes), '-3 -1 500m 1500m 2');
+  await kubectl('create -f -', sizedConfigMaps);
+  t.equal(await kubectl('get -f - --sort-by=data.size -o jsonpath={..size}', sizedConfigMaps), '-3 -1 500m 1500m 2');
   t.match(
     await kubectl('get cm --sort-by=.data.sise'),
     /^error: couldn't find any field with path "\{.data.sise\}"/,

@@ -57,12 +57,12 @@ function metricLine(
 }
 
 function ruleLines({
-  stabilizationWindowSeconds: window,
+  stabilizationWindowSeconds: windowSeconds,
   selectPolicy = 'Max',
   policies = [],
 }: Partial<HPAScalingRules> = {}): Lines {
   return [
-    window !== undefined && `Stabilization Window: ${window} seconds`,
+    windowSeconds !== undefined && `Stabilization Window: ${windowSeconds} seconds`,
     policies.length > 0 && `Select Policy: ${selectPolicy}`,
     section(
       'Policies',

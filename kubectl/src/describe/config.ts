@@ -30,7 +30,7 @@ import { scopeLines } from './resources.js';
 
 const tokenType = 'kubernetes.io/service-account-token';
 
-function sizesOf(data: Readonly<Record<string, string>> = {}): Record<string, string> {
+function formatSizes(data: Readonly<Record<string, string>> = {}): Record<string, string> {
   return Object.fromEntries(Object.entries(data).map(([key, value]) => [key, `${atob(value).length} bytes`]));
 }
 
@@ -40,7 +40,7 @@ export function describeConfigMap({ metadata, data, binaryData }: ConfigMap): Li
     labelLines(metadata),
     '\nData\n====',
     formatPairs(data, ':\n----\n').map((entry) => `${entry}\n`),
-    ['\nBinaryData\n====', ...formatPairs(sizesOf(binaryData), ': '), ''].join('\n'),
+    ['\nBinaryData\n====', ...formatPairs(formatSizes(binaryData), ': '), ''].join('\n'),
   ];
 }
 
@@ -52,7 +52,7 @@ export function describeSecret({ metadata, type, data }: Secret): Lines {
     labelLines(metadata),
     `\nType:\t${type}`,
     '\nData\n====',
-    formatPairs({ ...sizesOf(data), ...token }, ':\t'),
+    formatPairs({ ...formatSizes(data), ...token }, ':\t'),
   ];
 }
 
@@ -63,7 +63,7 @@ export async function describeServiceAccount(
   const namespaceSecrets = await listRelated<Secret>(session, secretKind, { namespace: metadata.namespace });
   const secretText = ({ name = '' }) =>
     namespaceSecrets.some((secret) => secret.metadata.name === name) ? name : `${name} (not found)`;
-  const tokens = namespaceSecrets.filter(
+  const tokenSecrets = namespaceSecrets.filter(
     (secret) =>
       secret.type === tokenType &&
       secret.metadata.annotations?.['kubernetes.io/service-account.name'] === metadata.name,
@@ -75,7 +75,7 @@ export async function describeServiceAccount(
     listLines('Mountable secrets', secrets.map(secretText)),
     listLines(
       'Tokens',
-      tokens.map((secret) => secret.metadata.name),
+      tokenSecrets.map((secret) => secret.metadata.name),
     ),
   ];
 }

@@ -123,8 +123,8 @@ function envText(
   }
   if (resourceFieldRef) {
     const { resource, divisor } = resourceFieldRef;
-    const [side, name = ''] = resource.split('.');
-    const amount = quantityValue(resources?.[side === 'limits' ? side : 'requests']?.[name]);
+    const [limitsOrRequests, name = ''] = resource.split('.');
+    const amount = quantityValue(resources?.[limitsOrRequests === 'limits' ? limitsOrRequests : 'requests']?.[name]);
     const scaledAmount = Math.ceil(Math.round(amount * 1000) / Math.round((quantityValue(divisor) || 1) * 1000));
     return `${scaledAmount === 0 && /^limits\.(cpu|memory)/.test(resource) ? 'node allocatable' : scaledAmount} (${resource})`;
   }

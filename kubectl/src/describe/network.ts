@@ -101,7 +101,7 @@ export function describeNetworkPolicy({ metadata, spec }: NetworkPolicy): Lines 
       rules.length > 0 ? rules : [`<none> (Selected pods are isolated for ${name} connectivity)`],
     );
   };
-  const selected = selectorText(podSelector).replace(
+  const podSelectorText = selectorText(podSelector).replace(
     none,
     '<none> (Allowing the specific traffic to all pods in this namespace)',
   );
@@ -110,7 +110,7 @@ export function describeNetworkPolicy({ metadata, spec }: NetworkPolicy): Lines 
     `Created on:\t${metadata.creationTimestamp?.replace('T', ' ').replace('Z', ' +0000 UTC')}`,
     labelLines(metadata),
     section('Spec', [
-      `PodSelector:     ${selected}`,
+      `PodSelector:     ${podSelectorText}`,
       directionLines('ingress'),
       directionLines('egress'),
       `Policy Types: ${policyTypes.join(', ')}`,

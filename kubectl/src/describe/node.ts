@@ -109,9 +109,9 @@ function allocationLines(
   nowMs: number,
 ): Lines {
   const requestAndLimitCells = (countedPods: readonly Pod[], resource: string) =>
-    (['requests', 'limits'] as const).map((which) => {
+    (['requests', 'limits'] as const).map((field) => {
       const sum = countedPods.reduce(
-        (total, { spec }) => addQuantities(total, (spec && podResources(spec, which)[resource]) ?? '0'),
+        (total, { spec }) => addQuantities(total, (spec && podResources(spec, field)[resource]) ?? '0'),
         '0',
       );
       const allocatableAmount = quantityValue(allocatable[resource]);

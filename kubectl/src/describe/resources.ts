@@ -6,7 +6,7 @@ import { type Lines, labelLines, listLines, nameLines, optionalLine, section, ta
 import { listRelated } from './related.js';
 import { modesText, phaseLine } from './storage.js';
 
-const scopeNotes: Readonly<Record<string, string>> = {
+const scopeDescriptions: Readonly<Record<string, string>> = {
   Terminating:
     'have an active deadline. These pods have a limited lifespan on a node before being actively terminated by the system.',
   NotTerminating:
@@ -20,13 +20,13 @@ export function scopeLines(spec: ResourceQuota['spec'], indent = ''): Lines {
   const scopes = spec?.scopes?.toSorted() ?? [];
   return [
     optionalLine('Scopes', scopes.join(', ')),
-    scopes.map((scope) => scopeNotes[scope] && `${indent}* Matches all pods that ${scopeNotes[scope]}`),
+    scopes.map((scope) => scopeDescriptions[scope] && `${indent}* Matches all pods that ${scopeDescriptions[scope]}`),
   ];
 }
 
 export function describeQuota({ metadata, spec, status }: ResourceQuota): Lines {
-  const used = new Map(Object.entries(status?.used ?? {}));
-  const rows = Object.entries(status?.hard ?? {}).map(([name, hard]) => [name, used.get(name) ?? '0', hard]);
+  const usedByResource = new Map(Object.entries(status?.used ?? {}));
+  const rows = Object.entries(status?.hard ?? {}).map(([name, hard]) => [name, usedByResource.get(name) ?? '0', hard]);
   return [nameLines(metadata), scopeLines(spec, ' '), table(['Resource', 'Used', 'Hard'], rows.sort())];
 }
 
@@ -35,7 +35,7 @@ export async function describePvc(
   session: Session,
 ): Promise<Lines> {
   const pods = await listRelated<Pod>(session, podKind, { namespace: metadata.namespace });
-  const users = pods.filter((pod) =>
+  const consumingPods = pods.filter((pod) =>
     pod.spec?.volumes?.some((volume) => volume.persistentVolumeClaim?.claimName === metadata.name),
   );
   return [
@@ -55,7 +55,7 @@ export async function describePvc(
     ]),
     listLines(
       'Used By',
-      users.map((pod) => pod.metadata.name),
+      consumingPods.map((pod) => pod.metadata.name),
     ),
   ];
 }

@@ -27,11 +27,11 @@ interface DerElement {
 function childrenOf(parent: Pick<DerElement, 'bytes'> | undefined): DerElement[] {
   const parts: DerElement[] = [];
   for (let rest = parent?.bytes ?? Buffer.alloc(0); rest.length > 1; ) {
-    const [tag = 0, size = 0] = rest;
-    // In DER's long form, the low seven bits of `size` count the length bytes that follow the two header
+    const [tag = 0, lengthByte = 0] = rest;
+    // In DER's long form, the low seven bits of `lengthByte` count the length bytes that follow the two header
     // bytes.
-    const start = size > 0x80 ? size - 0x7e : 2;
-    const end = start + (start > 2 ? rest.readUIntBE(2, start - 2) : size);
+    const start = lengthByte > 0x80 ? lengthByte - 0x7e : 2;
+    const end = start + (start > 2 ? rest.readUIntBE(2, start - 2) : lengthByte);
     parts.push({ tag, bytes: rest.subarray(start, end) });
     rest = rest.subarray(end);
   }
@@ -47,19 +47,19 @@ function nameText({ tag, bytes }: DerElement): string {
 function subjectLines(request: string): Lines {
   const bytes = Buffer.from(atob(request).split('-----')[2] ?? '', 'base64');
   const [, subject, , requestAttributes] = childrenOf(childrenOf(childrenOf({ bytes })[0])[0]);
-  const withOid = (entries: readonly DerElement[], oid: string) =>
+  const findValuesByOid = (entries: readonly DerElement[], oid: string) =>
     entries
       .map(childrenOf)
       .flatMap((parts) => (parts[0]?.bytes.toString('hex') === oid ? parts.slice(-1) : []));
   const subjectValues = (oidSuffix: number) =>
-    withOid(childrenOf(subject).flatMap(childrenOf), `5504${oidSuffix.toString(16).padStart(2, '0')}`).map(
+    findValuesByOid(childrenOf(subject).flatMap(childrenOf), `5504${oidSuffix.toString(16).padStart(2, '0')}`).map(
       nameText,
     );
   // The hex string is the OID of the PKCS #9 extensionRequest attribute.
-  const extensions = withOid(childrenOf(requestAttributes), '2a864886f70d01090e')
+  const extensions = findValuesByOid(childrenOf(requestAttributes), '2a864886f70d01090e')
     .flatMap(childrenOf)
     .flatMap(childrenOf);
-  const alternativeNames = withOid(extensions, alternativeNamesOid).flatMap(childrenOf).flatMap(childrenOf);
+  const alternativeNames = findValuesByOid(extensions, alternativeNamesOid).flatMap(childrenOf).flatMap(childrenOf);
   const fieldLine = (title: string, texts: readonly string[]) => optionalLine(`\t${title}`, texts.join('\n\t\t'));
   return [
     `Subject:\n\tCommon Name:\t${subjectValues(3)}\n\tSerial Number:\t${subjectValues(5)}`,

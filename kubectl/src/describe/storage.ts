@@ -35,7 +35,7 @@ const modeAbbreviations = {
 
 export const modesText = (modes: readonly string[] = []): string =>
   Object.entries(modeAbbreviations)
-    .flatMap(([mode, short]) => (modes.includes(mode) ? short : []))
+    .flatMap(([mode, abbreviation]) => (modes.includes(mode) ? abbreviation : []))
     .join(',');
 
 export function phaseLine(

@@ -2,7 +2,7 @@ import type { PersistentVolumeSpec, Volume } from '@kubelab/api';
 import { fieldLines } from './generic.js';
 import { flattenLines, type Lines, labelLines, listLines, formatPairs, section } from './layout.js';
 
-type Source = Pick<Volume, 'hostPath' | 'nfs' | 'downwardAPI' | 'image' | 'ephemeral' | 'csi'> &
+type VolumeSource = Pick<Volume, 'hostPath' | 'nfs' | 'downwardAPI' | 'image' | 'ephemeral' | 'csi'> &
   Pick<PersistentVolumeSpec, 'local'> & {
     readonly csi?: { readonly driver: string; readonly volumeHandle?: string };
   };
@@ -11,7 +11,7 @@ type Source = Pick<Volume, 'hostPath' | 'nfs' | 'downwardAPI' | 'image' | 'ephem
  * Formats the volume source of a pod or PersistentVolume for `kubectl describe`. Sources without a dedicated
  * layout, such as vendor drivers, are printed field by field.
  */
-export function sourceLines(source: Source): Lines {
+export function sourceLines(source: VolumeSource): Lines {
   const { hostPath, nfs, local, csi, downwardAPI, image } = source;
   if (hostPath)
     return [

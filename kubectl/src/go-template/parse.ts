@@ -27,7 +27,7 @@ export type TemplateNode = string | Action;
 const lengthMax = 65_536;
 const depthMax = 64;
 const actionPattern = /\{\{((?:"(?:\\.|[^"\\])*"|`[^`]*`|[^"`])*?)\}\}/s;
-const token =
+const tokenPattern =
   /"(?:\\.|[^"\\])*"|`[^`]*`|-?\d+(?:\.\d+)?|:=|(?:\$\w*|\))(?:\.[A-Za-z_]\w*)*|(?:\.[A-Za-z_]\w*)+|\w+|\S/g;
 
 export const templateError = (reason: string) => new RefusedError(`this template: ${reason}`);
@@ -35,10 +35,10 @@ export const templateError = (reason: string) => new RefusedError(`this template
 /** Parses Go's text/template, without `define`, `template`, `block`, `break` and `continue`. */
 export function parseTemplate(text: string): TemplateNode[] {
   if (text.length > lengthMax) throw templateError(`it has more than ${lengthMax} characters`);
-  const top: TemplateNode[] = [];
+  const rootNodes: TemplateNode[] = [];
   const openBlocks: { action: Action; nodes: TemplateNode[] }[] = [];
   const addNode = (node: TemplateNode) => {
-    (openBlocks.at(-1)?.nodes ?? top).push(node);
+    (openBlocks.at(-1)?.nodes ?? rootNodes).push(node);
     if (typeof node === 'string' || node.keyword === '') return;
     if (openBlocks.push({ action: node, nodes: node.body }) > depthMax)
       throw templateError('it is nested too deeply');
@@ -55,9 +55,9 @@ export function parseTemplate(text: string): TemplateNode[] {
   const parts = text.split(actionPattern);
   for (const [index, part] of parts.entries())
     if (index % 2 === 0) addNode(applyTrimMarkers(part, parts[index - 1], parts[index + 1]));
-    else if (!/^(-\s)?\/\*/.test(part)) handleAction(part.replace(/^-\s|\s-$/g, '').match(token) ?? []);
+    else if (!/^(-\s)?\/\*/.test(part)) handleAction(part.replace(/^-\s|\s-$/g, '').match(tokenPattern) ?? []);
   if (openBlocks.length > 0) throw templateError('an {{end}} is missing');
-  return top;
+  return rootNodes;
 }
 
 function applyTrimMarkers(text: string, previousAction = '', nextAction = ''): string {

@@ -47,13 +47,13 @@ export async function buildKustomization(session: BuildSession, folder: string):
   return objects;
 }
 
-async function loadResources(session: BuildSession, path: string, visited: string[]): Promise<Resource[]> {
+async function loadResources(session: BuildSession, path: string, visitedPaths: string[]): Promise<Resource[]> {
   const [file] = (await session.context.readFiles(path, /\/(kustomization\.ya?ml|Kustomization)$/)) ?? [];
-  if (file?.path === path && visited.length > 0)
+  if (file?.path === path && visitedPaths.length > 0)
     return parseFile(file, parseManifests).map((object) => ({ object, previousNames: [] }));
   if (file === undefined || file.path === path)
     throw new KubectlError(`unable to find ${path}, or a kustomization.yaml in it`);
-  if (visited.push(path) > layersMax) throw new RefusedError(`more than ${layersMax} kustomizations`);
+  if (visitedPaths.push(path) > layersMax) throw new RefusedError(`more than ${layersMax} kustomizations`);
   const settings = requireKnownKeys(
     parseFile(file, (text) => parseYaml(text)),
     supportedFields,
@@ -74,7 +74,7 @@ async function loadResources(session: BuildSession, path: string, visited: strin
       ...(await loadResources(
         session,
         /\.(ya?ml|json)$/.test(name) ? pathOf(name) : `${path}/${name}`,
-        visited,
+        visitedPaths,
       )),
     );
   await runGenerators(layer, 'ConfigMap', settings.configMapGenerator);

@@ -10,13 +10,13 @@ export interface Resource {
   needsHash?: boolean;
 }
 
-const workloads = ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet'];
+const workloadKinds = ['Deployment', 'ReplicaSet', 'StatefulSet', 'DaemonSet'];
 /**
  * The kinds that these transformers handle. Other kinds are rejected, because they may have selectors or
  * references that kustomize rewrites and this code does not.
  */
 const supportedKinds = [
-  ...workloads,
+  ...workloadKinds,
   ...'Pod Job CronJob Service ConfigMap Secret ServiceAccount PersistentVolumeClaim Namespace'.split(' '),
   ...'Ingress HorizontalPodAutoscaler PodDisruptionBudget ResourceQuota LimitRange'.split(' '),
 ];
@@ -72,9 +72,9 @@ export function updateNameReferences(resources: readonly Resource[]): void {
 
 export function setImage(object: KubeObject, { name, newName = name, newTag, digest }: JsonObject): void {
   rewriteStrings(object, /\.(initC|c)ontainers\.image$/, (image) => {
-    const version = /(:[\w.-]+)?(@.*)?$/.exec(image)?.[0] ?? '';
-    if (image !== `${name}${version}`) return image;
-    return `${newName}${`${newTag ? `:${newTag}` : ''}${digest ? `@${digest}` : ''}` || version}`;
+    const tagAndDigest = /(:[\w.-]+)?(@.*)?$/.exec(image)?.[0] ?? '';
+    if (image !== `${name}${tagAndDigest}`) return image;
+    return `${newName}${`${newTag ? `:${newTag}` : ''}${digest ? `@${digest}` : ''}` || tagAndDigest}`;
   });
 }
 
@@ -90,7 +90,7 @@ export function mergeAt(object: JsonObject, path: string, pairs: unknown): void 
 
 export function templatePathsOf({ kind }: KubeObject): string[] {
   if (kind === 'CronJob') return ['spec.jobTemplate.', 'spec.jobTemplate.spec.template.'];
-  return [...workloads, 'Job'].includes(kind) ? ['spec.template.'] : [];
+  return [...workloadKinds, 'Job'].includes(kind) ? ['spec.template.'] : [];
 }
 
 export function addLabels(
@@ -105,6 +105,6 @@ export function addLabels(
   if (includeSelectors && object.kind === 'Service') mergeAt(object, 'spec.selector', pairs);
   const isBudgetWithLabels =
     object.kind === 'PodDisruptionBudget' && isObject(valueAt(object, 'spec', 'selector', 'matchLabels'));
-  if (includeSelectors && (workloads.includes(object.kind) || isBudgetWithLabels))
+  if (includeSelectors && (workloadKinds.includes(object.kind) || isBudgetWithLabels))
     mergeAt(object, 'spec.selector.matchLabels', pairs);
 }

@@ -1,6 +1,6 @@
 import { groupVersionOf, type KindInfo, qualifiedResource } from '@kubelab/api';
 import { RefusedError } from '../contract.js';
-import { preferredVersions, servedKinds } from '../discovery.js';
+import { preferredVersions, fetchServedKinds } from '../discovery.js';
 import { createTableFormatter } from '../printers.js';
 import type { Verb } from '../session.js';
 
@@ -24,7 +24,7 @@ export const apiResources: Verb = {
     if (sortField && sortField !== 'name' && sortField !== 'kind') throw new RefusedError(`--sort-by ${sortField}`);
     const sortKey = ({ group, kind, resource }: KindInfo) =>
       ({ name: resource, kind })[sortField ?? ''] ?? `${group} ${resource}`;
-    const kinds = preferredVersions(await servedKinds(session))
+    const kinds = preferredVersions(await fetchServedKinds(session))
       .filter(({ group }) => group === (args.allValues('api-group').at(-1) ?? group))
       .filter(
         ({ namespaced }) => args.text('namespaced') === undefined || namespaced === args.isEnabled('namespaced'),
@@ -44,8 +44,8 @@ export const apiResources: Verb = {
       ].map(String),
     );
     const visibleColumns = (row: string[]) => (outputFormat === 'wide' ? row : row.slice(0, -2));
-    const table = createTableFormatter(args)(visibleColumns(header), rows.map(visibleColumns));
-    for (const line of outputFormat === 'name' ? kinds.map(qualifiedResource) : table) session.print(line);
+    const tableLines = createTableFormatter(args)(visibleColumns(header), rows.map(visibleColumns));
+    for (const line of outputFormat === 'name' ? kinds.map(qualifiedResource) : tableLines) session.print(line);
   },
 };
 
@@ -56,7 +56,7 @@ export const apiVersions: Verb = {
   async run(session) {
     const { positionals } = session.args;
     if (positionals.length > 0) throw session.usageError(`unexpected arguments: [${positionals.join(' ')}]`);
-    for (const version of new Set((await servedKinds(session)).map(groupVersionOf).sort()))
+    for (const version of new Set((await fetchServedKinds(session)).map(groupVersionOf).sort()))
       session.print(version);
   },
 };

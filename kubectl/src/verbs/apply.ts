@@ -1,8 +1,8 @@
 import { ApiError, goJson, type KubeObject, objectPath, withoutNullFields } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
-import { ignoreNotFound, when } from '../errors.js';
+import { ignoreNotFound, rethrowWithFile } from '../errors.js';
 import { applyManager, lastAppliedAnnotation, lastAppliedOf, withLastApplied } from '../last-applied.js';
-import { fileFlag, forEachManifest, requireOnlyFiles, treeFlags } from '../manifests.js';
+import { fileFlag, forEachManifest, requireOnlyFiles, directoryFlags } from '../manifests.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import { isSelected, readTarget, requireName, resolveTargets, selectorFlags } from '../targets.js';
 import { threeWayPatch } from '../three-way.js';
@@ -17,7 +17,7 @@ export const apply: Verb = {
   usage: '-f (FILE | DIRECTORY | -)',
   flags: [
     ...selectorFlags,
-    ...treeFlags,
+    ...directoryFlags,
     '--record',
     '--validate[=strict|warn|ignore]',
     '--server-side',
@@ -118,16 +118,16 @@ async function applyOnClient(
   file: string,
 ): Promise<[ObjectWithKind, outcome: string]> {
   const { namespace, name } = object.metadata;
-  const version = `${kind.group}/${kind.version}`;
-  const subject = `Resource: "${version}, Resource=${kind.resource}", GroupVersionKind: "${version}, Kind=${kind.kind}"\nName: "${name}", Namespace: "${namespace ?? ''}"`;
+  const groupVersion = `${kind.group}/${kind.version}`;
+  const resourceDescription = `Resource: "${groupVersion}, Resource=${kind.resource}", GroupVersionKind: "${groupVersion}, Kind=${kind.kind}"\nName: "${name}", Namespace: "${namespace ?? ''}"`;
   const desired = withLastApplied(object);
   const live = await session
     .requestObject({ method: 'GET', path: objectPath(kind, namespace, name) })
     .catch(ignoreNotFound)
-    .catch(when(`retrieving current configuration of:\n${subject}\nfrom server for:`, file));
+    .catch(rethrowWithFile(`retrieving current configuration of:\n${resourceDescription}\nfrom server for:`, file));
   if (live === undefined)
     return [
-      await session.write('POST', { kind, object: withoutNullFields(desired) }).catch(when('creating', file)),
+      await session.write('POST', { kind, object: withoutNullFields(desired) }).catch(rethrowWithFile('creating', file)),
       'created',
     ];
   const liveTarget = { kind, object: live };
@@ -139,9 +139,9 @@ async function applyOnClient(
     );
   const { type, patch } = threeWayPatch(kind, { original: earlier ?? {}, desired, live }) ?? {};
   if (type === undefined) return [liveTarget, 'unchanged'];
-  const action = `applying patch:\n${goJson(patch)}\nto:\n${subject}\nfor: "${file}": error when patching`;
+  const action = `applying patch:\n${goJson(patch)}\nto:\n${resourceDescription}\nfor: "${file}": error when patching`;
   return [
-    await session.patch(liveTarget, type, patch, session.fieldValidation).catch(when(action, file)),
+    await session.patch(liveTarget, type, patch, session.fieldValidation).catch(rethrowWithFile(action, file)),
     'configured',
   ];
 }

@@ -62,7 +62,7 @@ const buildBindingCommand = (kind: KindInfo): Verb => ({
       name: role ?? args.required('clusterrole'),
     };
     await session
-      .createNamed(kind, { roleRef, subjects: subjectsOf(args) })
+      .createNamed(kind, { roleRef, subjects: parseSubjects(args) })
       .catch(rethrowAsFailure(`create ${kind.singular}:`));
   },
 });
@@ -111,7 +111,7 @@ async function parseRules(session: Session) {
   }));
 }
 
-function subjectsOf(args: Arguments) {
+function parseSubjects(args: Arguments) {
   const accounts = args.allValues('serviceaccount').map((text) => {
     const [namespace, name, ...extraParts] = text.split(':');
     if (!namespace || !name || extraParts.length > 0)

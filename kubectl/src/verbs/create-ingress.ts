@@ -28,14 +28,14 @@ export const createIngress: Verb = {
       http: { paths: rules.filter((rule) => rule.host === host).map(({ path }) => path) },
     }));
     // Use only the first TLS rule of each host, and skip it if it has neither a host nor a Secret.
-    const secured = rules.filter(
+    const tlsRules = rules.filter(
       (rule) =>
         (rule.host ?? rule.secret) && rule === rules.find(({ host, hasTls }) => hasTls && host === rule.host),
     );
-    const tls = distinct(secured.map(({ secret }) => secret)).map((secretName) => ({
+    const tls = distinct(tlsRules.map(({ secret }) => secret)).map((secretName) => ({
       secretName,
       hosts: undefinedIfEmpty(
-        distinct(secured.flatMap(({ secret, host }) => (secret === secretName ? (host ?? []) : []))),
+        distinct(tlsRules.flatMap(({ secret, host }) => (secret === secretName ? (host ?? []) : []))),
       ),
     }));
     const spec = {
@@ -67,13 +67,13 @@ function undefinedIfEmpty<T>(values: readonly T[]): readonly T[] | undefined {
 }
 
 function parseRule(text: string) {
-  const [, host, path, star, backend, tls, secret] =
+  const [, host, path, wildcard, backend, tls, secret] =
     /^([\w*.-]+)?(\/.*?)(\*)?=([\w-]+:[\w-]+)(,tls(?:=([\w.-]+)?)?)?$/.exec(text) ?? [];
   if (backend === undefined)
     throw new KubectlError(
       `rule ${text} is invalid and should be in format host/path=svcname:svcport[,tls[=secret]]`,
     );
-  const pathType = star === undefined ? 'Exact' : 'Prefix';
+  const pathType = wildcard === undefined ? 'Exact' : 'Prefix';
   return { host, hasTls: tls !== undefined, secret, path: { path, pathType, backend: parseBackend(backend) } };
 }
 

@@ -64,10 +64,10 @@ export const createTlsSecret: Verb = {
   usage: 'NAME --cert=FILE --key=FILE',
   flags: ['--cert=FILE', '--key=FILE', ...writeFlags],
   async run(session) {
-    const readPemFile = async (flag: string, title: string) => {
+    const readPemFile = async (flag: string, pemLabel: string) => {
       const { path, bytes } = await readOneFile(session.context, session.args.required(flag));
-      if (Buffer.from(bytes).toString().includes(`${title}-----`)) return bytes;
-      throw new RefusedError(`${path}, which has no ${title} in the PEM format`);
+      if (Buffer.from(bytes).toString().includes(`${pemLabel}-----`)) return bytes;
+      throw new RefusedError(`${path}, which has no ${pemLabel} in the PEM format`);
     };
     const data = toBase64Data([
       ['tls.crt', await readPemFile('cert', 'CERTIFICATE')],

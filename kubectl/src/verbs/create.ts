@@ -1,7 +1,7 @@
 import { KubectlError } from '../contract.js';
-import { when } from '../errors.js';
+import { rethrowWithFile } from '../errors.js';
 import { withLastApplied, withUpdatedLastApplied } from '../last-applied.js';
-import { fileFlag, forEachManifest, requireOnlyFiles, treeFlags } from '../manifests.js';
+import { fileFlag, forEachManifest, requireOnlyFiles, directoryFlags } from '../manifests.js';
 import { type Verb, writeFlags } from '../session.js';
 
 export const create: Verb = {
@@ -9,7 +9,7 @@ export const create: Verb = {
   usage: '-f (FILE | DIRECTORY | -)',
   flags: [
     fileFlag,
-    ...treeFlags,
+    ...directoryFlags,
     '--save-config',
     '--record',
     '--validate[=strict|warn|ignore]',
@@ -18,11 +18,11 @@ export const create: Verb = {
   run: async (session) => {
     requireOnlyFiles(session);
     const manifestCount = await forEachManifest(session, async (manifest, file) => {
-      const saved = session.args.isEnabled('save-config')
+      const annotatedObject = session.args.isEnabled('save-config')
         ? withLastApplied(manifest.object)
         : withUpdatedLastApplied(manifest).object;
-      const newObject = { ...manifest, object: session.withChangeCause(saved) };
-      session.report(await session.write('POST', newObject).catch(when('creating', file)), 'created');
+      const newObject = { ...manifest, object: session.withChangeCause(annotatedObject) };
+      session.report(await session.write('POST', newObject).catch(rethrowWithFile('creating', file)), 'created');
     });
     if (manifestCount === 0) throw new KubectlError('no objects passed to create');
   },

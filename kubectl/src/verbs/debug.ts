@@ -77,13 +77,13 @@ function validateFlags(session: Session): void {
  * Returns five characters for a generated name. kubectl picks them at random; this function derives them from
  * the clock.
  */
-function suffix({ context }: Session): string {
+function generateNameSuffix({ context }: Session): string {
   const bytes = createHash('sha256').update(String(context.clock.nowMs())).digest();
   return Array.from(bytes.subarray(0, 5), (byte) => suffixAlphabet[byte % suffixAlphabet.length]).join('');
 }
 
 function chooseContainerName(session: Session): string {
-  const name = session.args.text('container') ?? `debugger-${suffix(session)}`;
+  const name = session.args.text('container') ?? `debugger-${generateNameSuffix(session)}`;
   if (!session.args.text('container')) session.print(`Defaulting debug container name to ${name}.`);
   return name;
 }
@@ -129,9 +129,9 @@ async function createPodCopy(session: Session, pod: Pod): Promise<DebugTarget> {
   const onlySetsImages = imageOverrides.size > 0 && !args.text('image') && !args.text('container');
   // Without a container to debug, kubectl applies no profile, and the copy keeps the pod's labels.
   const isLegacy = onlySetsImages || (args.text('profile') ?? 'legacy') === 'legacy';
-  const withoutProbes = { livenessProbe: undefined, readinessProbe: undefined, startupProbe: undefined };
+  const clearedProbes = { livenessProbe: undefined, readinessProbe: undefined, startupProbe: undefined };
   for (const container of spec.containers)
-    Object.assign(container, isLegacy || withoutProbes, {
+    Object.assign(container, isLegacy || clearedProbes, {
       image: imageOverrides.get(container.name) ?? imageOverrides.get('*') ?? container.image,
     });
   const name = onlySetsImages ? '' : chooseContainerName(session);
@@ -150,7 +150,7 @@ async function createPodCopy(session: Session, pod: Pod): Promise<DebugTarget> {
 
 async function createNodeDebugPod(session: Session, nodeName: string): Promise<DebugTarget> {
   const [name = 'debugger', profile] = [session.args.text('container'), session.args.text('profile')];
-  const podName = `node-debugger-${nodeName}-${suffix(session)}`;
+  const podName = `node-debugger-${nodeName}-${generateNameSuffix(session)}`;
   session.print(`Creating debugging pod ${podName} with container ${name} on node ${nodeName}.`);
   const volumes = profile === 'netadmin' ? [] : [{ name: 'host-root', hostPath: { path: '/' } }];
   const container = buildDebugContainer(session, {

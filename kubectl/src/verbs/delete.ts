@@ -1,7 +1,7 @@
 import { getField } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { deleteAll } from '../deletion.js';
-import { treeFlags } from '../manifests.js';
+import { directoryFlags } from '../manifests.js';
 import { dryRunFlag, type Session, type Verb } from '../session.js';
 import { listFlags, readObjects, resolveTargets, targetFlags, targetUsage } from '../targets.js';
 
@@ -19,7 +19,7 @@ export const remove: Verb = {
   flags: [
     ...targetFlags,
     ...listFlags,
-    ...treeFlags,
+    ...directoryFlags,
     '--cascade[=background|foreground|orphan]',
     '--grace-period=SECONDS',
     '--now',
@@ -42,7 +42,7 @@ export const remove: Verb = {
     if (hasSelector && args.isEnabled('all'))
       throw new KubectlError("setting 'all' parameter but found a non empty selector. ");
     const gracePeriodSeconds = gracePeriodOf(session);
-    const targets = await resolveTargets(session, { trustsFiles: true });
+    const targets = await resolveTargets(session, { usesFileContents: true });
     if ((args.text('output') ?? 'name') !== 'name')
       throw new KubectlError(`unexpected -o output mode: ${args.text('output')}. We only support '-o name'`);
     if (gracePeriodSeconds === 0)
@@ -63,7 +63,7 @@ export const remove: Verb = {
       propagationPolicy,
       gracePeriodSeconds,
       ignoresMissing: args.isEnabled('ignore-not-found', hasSelector || args.isEnabled('all')),
-      waits: args.isEnabled('wait', true),
+      shouldWait: args.isEnabled('wait', true),
     });
   },
 };

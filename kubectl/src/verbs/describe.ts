@@ -1,6 +1,6 @@
 import { describeObject } from '../describe/index.js';
 import { ignoreNotFound } from '../errors.js';
-import { treeFlags } from '../manifests.js';
+import { directoryFlags } from '../manifests.js';
 import type { ObjectWithKind, Session, Verb } from '../session.js';
 import {
   readObjects,
@@ -14,9 +14,9 @@ import {
 export const describe: Verb = {
   name: 'describe',
   usage: '(TYPE [NAME_PREFIX] | TYPE/NAME... | -f FILE)',
-  flags: [...selectorFlags, ...treeFlags, '-A, --all-namespaces', '--show-events'],
+  flags: [...selectorFlags, ...directoryFlags, '-A, --all-namespaces', '--show-events'],
   async run(session) {
-    const resolvedTargets = await resolveTargets(session, { allowsBareType: true, trustsFiles: true });
+    const resolvedTargets = await resolveTargets(session, { allowsBareType: true, usesFileContents: true });
     const targets = resolvedTargets.map(({ manifest: _unused, ...target }) => target);
     const prefixMatches = await findByNamePrefix(session, targets);
     const objects = prefixMatches.length > 0 ? prefixMatches : await readObjects(session, targets);

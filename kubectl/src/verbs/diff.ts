@@ -1,8 +1,8 @@
 import { isObject, type KubeObject, objectPath } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { ignoreNotFound, toKubectlError, when } from '../errors.js';
+import { ignoreNotFound, toKubectlError, rethrowWithFile } from '../errors.js';
 import { applyManager, lastAppliedAnnotation, lastAppliedOf } from '../last-applied.js';
-import { fileFlag, forEachManifest, requireOnlyFiles, treeFlags } from '../manifests.js';
+import { fileFlag, forEachManifest, requireOnlyFiles, directoryFlags } from '../manifests.js';
 import { manifestText } from '../printers.js';
 import type { ObjectWithKind, Session, Verb } from '../session.js';
 import { requireName } from '../targets.js';
@@ -15,7 +15,7 @@ const failureCode = 2;
 export const diff: Verb = {
   name: 'diff',
   usage: '-f (FILE | DIRECTORY | -)',
-  flags: [fileFlag, ...treeFlags],
+  flags: [fileFlag, ...directoryFlags],
   fieldManager: applyManager,
   isDryRun: true,
   async run(session) {
@@ -66,7 +66,7 @@ async function diffObject(
   const liveTarget = { kind, object: live };
   const { type, patch } = threeWayPatch(kind, { original: lastAppliedOf(liveTarget) ?? {}, desired, live }) ?? {};
   if (type === undefined) return [];
-  const mergedObject = (await session.patch(liveTarget, type, patch).catch(when('patching', file))).object;
+  const mergedObject = (await session.patch(liveTarget, type, patch).catch(rethrowWithFile('patching', file))).object;
   return unifiedHunks({
     before: maskedYaml(live, mergedObject, 'before'),
     after: maskedYaml(mergedObject, live, 'after'),
@@ -74,12 +74,12 @@ async function diffObject(
 }
 
 /** Hides the values of a Secret, and marks those that differ in the other version. */
-function maskedYaml(object: KubeObject, otherVersion = object, side = ''): string {
+function maskedYaml(object: KubeObject, otherVersion = object, versionLabel = ''): string {
   if (object.kind !== 'Secret' || !isObject(object.data)) return `${manifestText(object)}\n`;
   const otherValues = new Map(Object.entries(otherVersion.data ?? {}));
   const maskedEntries = Object.entries(object.data).map(([key, value]) => [
     key,
-    (otherValues.get(key) ?? value) === value ? '***' : `*** (${side})`,
+    (otherValues.get(key) ?? value) === value ? '***' : `*** (${versionLabel})`,
   ]);
   return `${manifestText({ ...object, data: Object.fromEntries(maskedEntries) })}\n`;
 }

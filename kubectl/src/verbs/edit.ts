@@ -33,9 +33,9 @@ async function editObject(session: Session, target: ObjectWithKind): Promise<voi
     const header = [instruction, ...(lastError === undefined ? [] : [lastError.text])]
       .join('\n')
       .replace(/^/gm, '# ');
-    const saved = await session.context.edit(fileName, `${header}\n${text}`);
-    const editedText = saved === undefined ? text : parseFile({ path: fileName, bytes: saved }, withoutHeader);
-    if (saved === undefined || editedText === text || editedText.trim() === '') {
+    const savedBytes = await session.context.edit(fileName, `${header}\n${text}`);
+    const editedText = savedBytes === undefined ? text : parseFile({ path: fileName, bytes: savedBytes }, withoutHeader);
+    if (savedBytes === undefined || editedText === text || editedText.trim() === '') {
       if (lastError === undefined)
         return session.warn(
           editedText === text ? 'Edit cancelled, no changes made.' : 'Edit cancelled, saved file was empty.',
@@ -45,8 +45,8 @@ async function editObject(session: Session, target: ObjectWithKind): Promise<voi
     }
     text = editedText;
     try {
-      const objects = parseFile({ path: fileName, bytes: saved }, parseManifests);
-      return await save(session, { ...target, object: originalObject }, objects);
+      const objects = parseFile({ path: fileName, bytes: savedBytes }, parseManifests);
+      return await saveEdit(session, { ...target, object: originalObject }, objects);
     } catch (error) {
       lastError = toFixableError(error, target);
     }
@@ -70,7 +70,7 @@ function toFixableError(error: unknown, { kind, object }: ObjectWithKind): Kubec
 
 const withoutHeader = (text: string) => text.replaceAll('\r\n', '\n').replace(/^(#.*\n)*/, '');
 
-async function save(
+async function saveEdit(
   session: Session,
   { kind, object }: ObjectWithKind,
   [editedObject, ...extraObjects]: readonly KubeObject[],

@@ -17,15 +17,15 @@ export const events: Verb = {
     const types = args.list('types').map((type) => type.toLowerCase());
     if (types.some((type) => type !== 'normal' && type !== 'warning'))
       throw new KubectlError('valid --types are Normal or Warning');
-    const options = { namespace, fieldSelector: await subjectSelector(session) };
-    const table = createTableFormatter(args);
+    const options = { namespace, fieldSelector: await buildFieldSelector(session) };
+    const formatTable = createTableFormatter(args);
     const visibleColumns = (row: string[]) => row.slice(namespace === undefined ? 0 : 1);
     const printEvents = (batch: readonly Event[]) => {
       const rows = batch
         .filter(({ type = '' }) => types.length === 0 || types.includes(type.toLowerCase()))
         .map((event) => cellsOf(event, context.clock.nowMs()));
       const titles = ['NAMESPACE', 'LAST SEEN', 'TYPE', 'REASON', 'OBJECT', 'MESSAGE'];
-      if (rows.length > 0) for (const line of table(visibleColumns(titles), rows.map(visibleColumns))) session.print(line);
+      if (rows.length > 0) for (const line of formatTable(visibleColumns(titles), rows.map(visibleColumns))) session.print(line);
       return rows.length;
     };
     const client = session.client.for<Event>(eventKind);
@@ -44,7 +44,7 @@ export const events: Verb = {
   },
 };
 
-async function subjectSelector(session: Session): Promise<string | undefined> {
+async function buildFieldSelector(session: Session): Promise<string | undefined> {
   const [type, name] = session.args.text('for')?.split('/') ?? [];
   if (type === undefined) return undefined;
   if (!name) throw new KubectlError('--for must be in resource/name form');

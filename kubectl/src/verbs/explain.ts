@@ -1,6 +1,6 @@
 import { groupVersionOf, isKindNamed, isObject, type KindInfo } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
-import { resolveKind, servedKinds } from '../discovery.js';
+import { resolveKind, fetchServedKinds } from '../discovery.js';
 import type { Session, Verb } from '../session.js';
 
 /** The parts of an OpenAPI v3 schema that are shown. */
@@ -30,8 +30,8 @@ export const explain: Verb = {
     if (session.args.positionals.length > 1) throw new KubectlError('We accept only this format: explain RESOURCE');
     const version = session.args.text('api-version');
     const kind = version
-      ? (await servedKinds(session)).find(
-          (served) => isKindNamed(served, type.toLowerCase()) && groupVersionOf(served) === version,
+      ? (await fetchServedKinds(session)).find(
+          (candidate) => isKindNamed(candidate, type.toLowerCase()) && groupVersionOf(candidate) === version,
         )
       : await resolveKind(session, type);
     if (kind === undefined) throw new KubectlError(`the server doesn't have a resource type "${type}"`);

@@ -27,7 +27,7 @@ export const expose: Verb = {
   ],
   run: async (session) =>
     session.tryEach(
-      await readSelectedObjects(session, { trustsFiles: true, ignoresSelector: true }),
+      await readSelectedObjects(session, { usesFileContents: true, ignoresSelector: true }),
       async (source) => {
         const { args } = session;
         const { kind, metadata } = source.object;

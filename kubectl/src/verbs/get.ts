@@ -1,11 +1,11 @@
 import { ApiError, isKubeObject, isObject, type KindInfo, objectPath, parseExact } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
 import { ignoreNotFound, isStatus } from '../errors.js';
-import { fileFlag, treeFlags } from '../manifests.js';
+import { fileFlag, directoryFlags } from '../manifests.js';
 import { createListPrinter, type Printer } from '../printers.js';
 import type { Session, Verb } from '../session.js';
 import { sortedBy } from '../sort.js';
-import { asTable, type Table, tableAccept, tableFormat } from '../table.js';
+import { asTable, type Table, tableAcceptHeader, createKindFormatter } from '../table.js';
 import {
   isSelected,
   listFlags,
@@ -26,7 +26,7 @@ export const get: Verb = {
     '-l, --selector=SELECTOR',
     ...listFlags,
     fileFlag,
-    ...treeFlags,
+    ...directoryFlags,
     '-w, --watch',
     '--watch-only',
     '--subresource=status|scale',
@@ -76,8 +76,8 @@ async function printRaw(session: Session, path: string): Promise<void> {
     throw new RefusedError(`--${ignoredFlag} with --raw, where it has no effect`);
   if (args.text('output')) throw new KubectlError('--raw and --output are mutually exclusive');
   if (!path.startsWith('/')) throw new KubectlError('--raw must be a path that begins with /');
-  const [route = path, ...search] = path.split('?');
-  const queryPairs = [...new URLSearchParams(search.join('?'))];
+  const [route = path, ...queryParts] = path.split('?');
+  const queryPairs = [...new URLSearchParams(queryParts.join('?'))];
   // `query` holds one value per name, so a path with a repeated parameter is sent unchanged.
   const request =
     new Map(queryPairs).size < queryPairs.length ? { path } : { path: route, query: Object.fromEntries(queryPairs) };
@@ -86,7 +86,7 @@ async function printRaw(session: Session, path: string): Promise<void> {
 
 async function readTable(session: Session, target: Target): Promise<Table> {
   const includeObject = session.args.text('sort-by') === undefined ? 'Metadata' : 'Object';
-  const table = asTable(await readTarget(session, target, { accept: tableAccept, includeObject }));
+  const table = asTable(await readTarget(session, target, { accept: tableAcceptHeader, includeObject }));
   return { ...table, rows: table.rows.filter(({ object }) => isSelected(target, object)) };
 }
 
@@ -108,7 +108,7 @@ async function printTables(session: Session, targets: readonly Target[]): Promis
   await session.tryEach([...nonEmptyTables.entries()], async ([index, { kind, table }]) => {
     const rows = table.rows.length > 1 ? sortedBy(args.text('sort-by'), table.rows) : table.rows;
     if (index > 0 && !args.isEnabled('no-headers')) session.print('');
-    for (const line of tableFormat(
+    for (const line of createKindFormatter(
       kind,
       args,
       tables.length > 1 || args.isEnabled('show-kind'),
@@ -143,8 +143,8 @@ async function watch(session: Session, [target, ...otherTargets]: readonly Targe
     throw new RefusedError('--watch for several named objects');
   if (otherTargets.length > 0) throw new KubectlError('you may only specify a single resource type');
   const { kind, namespace, name, labelSelector } = target;
-  const formatTable = tableFormat(kind, session.args, session.args.isEnabled('show-kind'));
-  const show = (value: unknown) => {
+  const formatTable = createKindFormatter(kind, session.args, session.args.isEnabled('show-kind'));
+  const printResponse = (value: unknown) => {
     if (printer === undefined) for (const line of formatTable(asTable(value))) session.print(line);
     else if (isKubeObject(value)) for (const item of objectsIn(value)) printer(item);
   };
@@ -158,14 +158,14 @@ async function watch(session: Session, [target, ...otherTargets]: readonly Targe
         rows: sortedBy(session.args.text('sort-by'), table.rows),
       }))
     : readTarget(session, listTarget));
-  if (!session.args.isEnabled('watch-only')) show(initialList);
+  if (!session.args.isEnabled('watch-only')) printResponse(initialList);
   const query = {
     labelSelector,
     fieldSelector,
     watch: 'true',
     resourceVersion: initialList.metadata.resourceVersion,
   };
-  const headers: Record<string, string> = printer === undefined ? { accept: tableAccept } : {};
+  const headers: Record<string, string> = printer === undefined ? { accept: tableAcceptHeader } : {};
   for await (const line of session.streamLines({
     method: 'GET',
     path: objectPath(kind, namespace),
@@ -175,6 +175,6 @@ async function watch(session: Session, [target, ...otherTargets]: readonly Targe
     const event = parseExact(line);
     if (!isObject(event)) continue;
     if (event.type === 'ERROR' && isStatus(event.object)) throw new ApiError(event.object);
-    show(event.object);
+    printResponse(event.object);
   }
 }

@@ -46,11 +46,11 @@ export const label: Verb = {
       );
       // kubectl prints its local copy, and reports `unlabeled` if the JSON got shorter.
       const object = { ...target.object, metadata: { ...target.object.metadata, labels } };
-      const shrinks =
+      const isShorter =
         !session.args.isEnabled('overwrite') && jsonText(object).length < jsonText(target.object).length;
       return session.report(
         { ...target, object },
-        deepEqual(object, target.object) ? 'not labeled' : shrinks ? 'unlabeled' : 'labeled',
+        deepEqual(object, target.object) ? 'not labeled' : isShorter ? 'unlabeled' : 'labeled',
       );
     });
   },

@@ -24,7 +24,7 @@ export const patch: Verb = {
     if (patchFile && session.args.text('patch'))
       throw new KubectlError('cannot specify --patch and --patch-file together');
     const patchBody = parsePatch(patchFile ? await readText(session.context, patchFile) : session.args.required('patch'));
-    await session.tryEach(await readSelectedObjects(session, { trustsFiles: true }), async (target) => {
+    await session.tryEach(await readSelectedObjects(session, { usesFileContents: true }), async (target) => {
       const patchResult = await session.patch(target, type, patchBody).catch((error: unknown) => {
         if (!(error instanceof ApiError) || error.code !== 415) throw error;
         const { apiVersion, kind } = target.object;

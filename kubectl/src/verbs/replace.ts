@@ -1,7 +1,7 @@
 import { ApiError } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
 import { deleteAll } from '../deletion.js';
-import { when } from '../errors.js';
+import { rethrowWithFile } from '../errors.js';
 import { withUpdatedLastApplied } from '../last-applied.js';
 import { fileFlag, forEachManifest } from '../manifests.js';
 import { type ObjectWithKind, outputFlag, type Session, type Verb } from '../session.js';
@@ -19,7 +19,7 @@ export const replace: Verb = {
       throw new KubectlError('--grace-period must have --force specified');
     if (args.durationMs('timeout')) throw new KubectlError('--timeout must have --force specified');
     const manifestCount = await forEachManifest(session, (manifest, file) =>
-      replaceObject(session, withUpdatedLastApplied(manifest)).catch(when('replacing', file)),
+      replaceObject(session, withUpdatedLastApplied(manifest)).catch(rethrowWithFile('replacing', file)),
     );
     if (manifestCount === 0) throw new KubectlError('no objects passed to replace');
   },
@@ -45,7 +45,7 @@ async function replaceObject(session: Session, { kind, object }: ObjectWithKind)
 /** Deletes and recreates the objects, which can change immutable fields. */
 async function recreate(session: Session): Promise<void> {
   session.args.required('filename');
-  const targets = await resolveTargets(session, { trustsFiles: true });
+  const targets = await resolveTargets(session, { usesFileContents: true });
   if (session.errors.length > 0) return;
   if (targets.length === 0) throw new KubectlError('no objects passed to replace');
   const flagSeconds = session.args.integer('grace-period') ?? -1;
@@ -54,7 +54,7 @@ async function recreate(session: Session): Promise<void> {
     gracePeriodSeconds,
     propagationPolicy: 'Background',
     ignoresMissing: true,
-    waits: true,
+    shouldWait: true,
   });
   if (session.errors.length > 0) return;
   await session.tryEach(await readObjects(session, targets), async (manifest) =>

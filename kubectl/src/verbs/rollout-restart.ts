@@ -16,10 +16,10 @@ export const rolloutRestart: Verb = {
     if (workloads.length === 0) reportNoResources(session);
     await session.tryEach(workloads, async (workload) => {
       const { metadata, spec }: Deployment = workload.object;
-      const subject = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
-      if (!hasRollouts(workload.kind)) throw new KubectlError(`${subject} restarting is not supported`);
+      const errorPrefix = `error: ${qualifiedResource(workload.kind)} "${metadata.name}"`;
+      if (!hasRollouts(workload.kind)) throw new KubectlError(`${errorPrefix} restarting is not supported`);
       if (spec?.paused)
-        throw new KubectlError(`${subject} can't restart paused deployment (run rollout resume first)`);
+        throw new KubectlError(`${errorPrefix} can't restart paused deployment (run rollout resume first)`);
       const now = timestamp(session.context.clock.nowMs());
       if (spec?.template.metadata?.annotations?.[restartedAtKey] === now)
         throw new KubectlError(

@@ -11,7 +11,7 @@ export const rolloutStatus: Verb = {
   usage: 'TYPE/NAME [--timeout=DURATION]',
   flags: ['--timeout=DURATION', '-w, --watch', ...selectorFlags],
   async run(session) {
-    const watches = session.args.isEnabled('watch', true);
+    const shouldWatch = session.args.isEnabled('watch', true);
     const workloads = await readSelectedObjects(session, { allowsBareType: true });
     if (workloads.length === 0) reportNoResources(session);
     await session.tryEach(workloads, async (workload) => {
@@ -22,7 +22,7 @@ export const rolloutStatus: Verb = {
         const progress = progressOf(object);
         if (progress !== lastProgress) session.print(progress);
         lastProgress = progress;
-        return !watches || !progress.startsWith('Waiting');
+        return !shouldWatch || !progress.startsWith('Waiting');
       });
       if (!isDone) throw new KubectlError('timed out waiting for the condition');
     });
@@ -42,7 +42,7 @@ function progressOf(object: KubeObject): string {
 function deploymentProgress({ metadata: { name }, spec, status }: Deployment, stage: RolloutStage): string {
   const {
     replicas = 0,
-    updatedReplicas: updated = 0,
+    updatedReplicas: updatedCount = 0,
     availableReplicas: availableCount = 0,
     conditions = [],
   } = status ?? {};
@@ -51,11 +51,11 @@ function deploymentProgress({ metadata: { name }, spec, status }: Deployment, st
   const waitingPrefix = `Waiting for deployment "${name}" rollout to finish:`;
   const desiredCount = spec?.replicas ?? 1;
   if (stage === 'updating')
-    return `${waitingPrefix} ${updated} out of ${desiredCount} new replicas have been updated...`;
+    return `${waitingPrefix} ${updatedCount} out of ${desiredCount} new replicas have been updated...`;
   if (stage === 'terminating')
-    return `${waitingPrefix} ${replicas - updated} old replicas are pending termination...`;
+    return `${waitingPrefix} ${replicas - updatedCount} old replicas are pending termination...`;
   if (stage === 'unavailable')
-    return `${waitingPrefix} ${availableCount} of ${updated} updated replicas are available...`;
+    return `${waitingPrefix} ${availableCount} of ${updatedCount} updated replicas are available...`;
   return `deployment "${name}" successfully rolled out`;
 }
 
@@ -63,11 +63,11 @@ function daemonSetProgress({ metadata: { name }, spec, status }: DaemonSet, stag
   requireRollingUpdate(spec?.updateStrategy?.type);
   const {
     desiredNumberScheduled: desiredCount = 0,
-    updatedNumberScheduled: updated = 0,
+    updatedNumberScheduled: updatedCount = 0,
     numberAvailable: availableCount = 0,
   } = status ?? {};
   const waitingPrefix = `Waiting for daemon set "${name}" rollout to finish:`;
-  if (stage === 'updating') return `${waitingPrefix} ${updated} out of ${desiredCount} new pods have been updated...`;
+  if (stage === 'updating') return `${waitingPrefix} ${updatedCount} out of ${desiredCount} new pods have been updated...`;
   if (stage === 'unavailable') return `${waitingPrefix} ${availableCount} of ${desiredCount} updated pods are available...`;
   return `daemon set "${name}" successfully rolled out`;
 }
@@ -76,7 +76,7 @@ function statefulSetProgress({ spec, status }: StatefulSet, stage: RolloutStage)
   requireRollingUpdate(spec?.updateStrategy?.type);
   const {
     readyReplicas: readyCount = 0,
-    updatedReplicas: updated = 0,
+    updatedReplicas: updatedCount = 0,
     currentReplicas = 0,
     currentRevision,
     updateRevision,
@@ -86,11 +86,11 @@ function statefulSetProgress({ spec, status }: StatefulSet, stage: RolloutStage)
   const partition = spec?.updateStrategy?.rollingUpdate?.partition;
   if (partition !== undefined)
     return stage === 'updating'
-      ? `Waiting for partitioned roll out to finish: ${updated} out of ${desiredCount - partition} new pods have been updated...`
-      : `partitioned roll out complete: ${updated} new pods have been updated...`;
+      ? `Waiting for partitioned roll out to finish: ${updatedCount} out of ${desiredCount - partition} new pods have been updated...`
+      : `partitioned roll out complete: ${updatedCount} new pods have been updated...`;
   return stage === 'complete'
     ? `statefulset rolling update complete ${currentReplicas} pods at revision ${currentRevision}...`
-    : `Waiting for statefulset rolling update to complete ${updated} pods at revision ${updateRevision}...`;
+    : `Waiting for statefulset rolling update to complete ${updatedCount} pods at revision ${updateRevision}...`;
 }
 
 function requireRollingUpdate(strategy: string | undefined): void {

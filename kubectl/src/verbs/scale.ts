@@ -18,7 +18,7 @@ export const scale: Verb = {
       throw new KubectlError(
         'The --replicas=COUNT flag is required, and COUNT must be greater than or equal to 0',
       );
-    const workloads = await readSelectedObjects(session, { trustsFiles: true });
+    const workloads = await readSelectedObjects(session, { usesFileContents: true });
     if (workloads.length === 0) {
       const causes = session.errors.splice(0).map(({ message }) => message);
       throw new KubectlError(

@@ -39,7 +39,7 @@ export const setEnv: Verb = {
       ...variable,
       name: (args.text('prefix') ?? '') + variable.name,
     }));
-    const updatedEnv = (currentEnv: readonly EnvVar[] = []) => {
+    const mergeEnv = (currentEnv: readonly EnvVar[] = []) => {
       // If a name has several values, the first is used.
       const mergedVariables = [...currentEnv, ...prefixedVariables].map(
         (variable) => prefixedVariables.find(({ name }) => name === variable.name) ?? variable,
@@ -52,7 +52,7 @@ export const setEnv: Verb = {
           `Warning: ${kind}/${metadata.name} does not have any containers matching "${args.text('containers') ?? ''}"`,
         );
       for (const container of containers) {
-        const env = updatedEnv(container.env);
+        const env = mergeEnv(container.env);
         if (args.isEnabled('list'))
           session.print(
             [`# ${kind} ${metadata.name}, container ${container.name}`, ...env.map(variableLine)].join('\n'),

@@ -36,10 +36,10 @@ export const topNode: Verb = {
       .list({ labelSelector: args.text('selector'), fieldSelector });
     const rows = items.map(({ metadata: { name }, status }) => {
       const usage = metrics.find(({ metadata }) => metadata.name === name)?.usage;
-      const sum = total([usage ?? {}]);
-      const share = (resource: keyof Usage) =>
+      const sum = sumUsage([usage ?? {}]);
+      const formatPercent = (resource: keyof Usage) =>
         `${Math.floor((100 * sum[resource]) / quantityValue(status?.allocatable?.[resource]))}%`;
-      const cells = [cpuText(sum.cpu), share('cpu'), memoryText(sum.memory), share('memory')];
+      const cells = [cpuText(sum.cpu), formatPercent('cpu'), memoryText(sum.memory), formatPercent('memory')];
       return { ...sum, cells: [name, ...(usage === undefined ? cells.fill('<unknown>') : cells)] };
     });
     printTable(session, ['NAME', 'CPU(cores)', 'CPU(%)', 'MEMORY(bytes)', 'MEMORY(%)'], rows);
@@ -61,7 +61,7 @@ export const topPod: Verb = {
     const firstColumn = namespace === undefined ? 0 : 1;
     const rows = metrics.flatMap(({ metadata, containers = [] }) => {
       const buildRow = (names: readonly string[], usages: readonly Usage[]) => {
-        const sum = total(usages);
+        const sum = sumUsage(usages);
         return {
           ...sum,
           cells: [
@@ -109,7 +109,7 @@ async function readMetrics(session: Session, collection: string): Promise<Metric
   return items.filter((item): item is Metrics => isObject(item) && isObject(item.metadata));
 }
 
-function total(usages: readonly Usage[]) {
+function sumUsage(usages: readonly Usage[]) {
   const sum = (resource: keyof Usage) =>
     usages.reduce((amount, usage) => amount + quantityValue(usage[resource]), 0);
   return { cpu: sum('cpu'), memory: sum('memory') };
@@ -119,7 +119,7 @@ function printTable(session: Session, titles: readonly string[], rows: readonly 
   const sortKey = session.args.text('sort-by');
   if (sortKey !== undefined && sortKey !== 'cpu' && sortKey !== 'memory')
     throw new KubectlError('--sort-by accepts only cpu or memory');
-  const sorted = sortKey === undefined ? rows : rows.toSorted((a, b) => b[sortKey] - a[sortKey]);
-  const cells = sorted.map((row) => [...row.cells]);
+  const sortedRows = sortKey === undefined ? rows : rows.toSorted((a, b) => b[sortKey] - a[sortKey]);
+  const cells = sortedRows.map((row) => [...row.cells]);
   for (const line of createTableFormatter(session.args)([...titles], cells)) session.print(line);
 }

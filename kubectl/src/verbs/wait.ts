@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { compileFieldPath } from '../json-path-template.js';
 import type { Session, Verb } from '../session.js';
 import { listFlags, readObjects, readSelectedObjects, resolveTargets, targetFlags } from '../targets.js';
-import { timedOut, watchUntil, waitForDeletion } from '../until.js';
+import { timeoutError, watchUntil, waitForDeletion } from '../until.js';
 
 const timeoutMsDefault = 30_000;
 const pollMs = 500;
@@ -27,10 +27,10 @@ export const wait: Verb = {
         throw new KubectlError(`condition not met for ${target.kind.resource}/${target.object.metadata.name}`);
       // As in kubectl, the remaining objects time out without being checked once the deadline has passed.
       if (timeoutMs > 0 && session.errors.length > 0 && context.clock.monotonicMs() >= deadlineMs - 1)
-        throw timedOut(target);
+        throw timeoutError(target);
       if (isMet === undefined) await waitForDeletion(session, target, deadlineMs);
       else if (!(await watchUntil(session, target, deadlineMs, (object) => object !== undefined && isMet(object))))
-        throw timedOut(target);
+        throw timeoutError(target);
       session.report(target, 'condition met');
     });
   },

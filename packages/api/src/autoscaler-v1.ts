@@ -29,7 +29,7 @@ const v2PathByV1Field = {
   '*AverageUtilization': '*.averageUtilization',
 };
 
-const sources = Object.entries<readonly (keyof typeof v2PathByV1Field)[]>({
+const v1FieldsBySource = Object.entries<readonly (keyof typeof v2PathByV1Field)[]>({
   object: ['target', 'metricName', '*Value', 'selector', 'averageValue'],
   pods: ['metricName', '*AverageValue', 'selector'],
   resource: ['name', '*AverageUtilization', '*AverageValue'],
@@ -44,7 +44,7 @@ const valueAt = (root: unknown, path: string) =>
 
 function metricToV1(metric: JsonObject, side: Side): JsonObject {
   const v1Metric: JsonObject = { type: metric.type };
-  for (const [source, v1FieldNames] of sources.filter(([name]) => name in metric)) {
+  for (const [source, v1FieldNames] of v1FieldsBySource.filter(([name]) => name in metric)) {
     const requiredField =
       side === 'current' || source === 'object' ? v1FieldNames.find((name) => name.endsWith('Value')) : undefined;
     v1Metric[source] = Object.fromEntries(
@@ -63,7 +63,7 @@ function metricToV1(metric: JsonObject, side: Side): JsonObject {
 
 function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
   const metric: JsonObject = { type: v1Metric.type };
-  for (const [source, v1FieldNames] of sources.filter(([name]) => isObject(v1Metric[name]))) {
+  for (const [source, v1FieldNames] of v1FieldsBySource.filter(([name]) => isObject(v1Metric[name]))) {
     const v1Fields = fieldsOf(v1Metric[source]);
     // Earlier kubelab releases wrote the annotation in v2 format, which needs no conversion.
     if ('metric' in v1Fields || ('name' in v1Fields && side in v1Fields)) return v1Metric;
@@ -74,13 +74,13 @@ function metricFromV1(v1Metric: JsonObject, side: Side): JsonObject {
       if (value !== undefined)
         fields[outerKey] = innerKey === undefined ? value : { ...fieldsOf(fields[outerKey]), [innerKey]: value };
     }
-    if (side === 'target') fields.target = withType(fieldsOf(fields.target));
+    if (side === 'target') fields.target = withTargetType(fieldsOf(fields.target));
     metric[source] = fields;
   }
   return metric;
 }
 
-function withType(target: JsonObject): JsonObject {
+function withTargetType(target: JsonObject): JsonObject {
   if ('averageUtilization' in target) return { type: 'Utilization', ...target };
   const { value, ...withoutValue } = target;
   if ('averageValue' in target) return { type: 'AverageValue', ...(value === '0' ? withoutValue : target) };
@@ -137,16 +137,16 @@ export function autoscalerToV1(object: KubeObject): KubeObject {
 export function autoscalerFromV1(object: KubeObject): KubeObject {
   const { targetCPUUtilizationPercentage: target, ...spec } = fieldsOf(object.spec);
   const { currentCPUUtilizationPercentage: currentCpu, ...status } = fieldsOf(object.status);
-  const textOf = (name: string) => object.metadata.annotations?.[annotationPrefix + name] ?? 'null';
+  const annotationTextOf = (name: string) => object.metadata.annotations?.[annotationPrefix + name] ?? 'null';
   const parseMetrics = (name: string, side: Side) =>
-    listOf(JSON.parse(textOf(name))).map((v1Metric) => metricFromV1(v1Metric, side));
+    listOf(JSON.parse(annotationTextOf(name))).map((v1Metric) => metricFromV1(v1Metric, side));
   const metrics = decodeAnnotation('MetricSpec', () => parseMetrics('metrics', 'target'));
   if (typeof target === 'number' || metrics.length === 0)
     metrics.push(cpuMetric(typeof target === 'number' ? target : undefined));
   const [behavior] = decodeAnnotation('HorizontalPodAutoscalerBehavior', () =>
     listOf([
       JSON.parse(
-        textOf('behavior').replace(/"\w+"\s*:/g, (key) => key.slice(0, 2).toLowerCase() + key.slice(2)),
+        annotationTextOf('behavior').replace(/"\w+"\s*:/g, (key) => key.slice(0, 2).toLowerCase() + key.slice(2)),
       ),
     ]),
   );
@@ -157,7 +157,7 @@ export function autoscalerFromV1(object: KubeObject): KubeObject {
       resource: { name: 'cpu', current: { averageUtilization: currentCpu } },
     });
   const conditions = decodeAnnotation('HorizontalPodAutoscalerCondition', () =>
-    listOf(JSON.parse(textOf('conditions'))),
+    listOf(JSON.parse(annotationTextOf('conditions'))),
   );
   if (behavior !== undefined) spec.behavior = behavior;
   if (metricStatuses.length > 0) status.currentMetrics = metricStatuses;

@@ -76,12 +76,12 @@ export interface KindInfo {
 }
 
 /** The part of a built-in kind's KindInfo that Kubernetes' OpenAPI document lacks. */
-export interface KindFacts extends Partial<Pick<KindInfo, UnpublishedField>> {
+export interface KindFacts extends Partial<Pick<KindInfo, FieldMissingFromOpenApi>> {
   readonly apiVersion: string;
   readonly kind: string;
 }
 
-type UnpublishedField =
+type FieldMissingFromOpenApi =
   | 'shortNames'
   | 'categories'
   | 'createOnUpdate'
@@ -94,7 +94,7 @@ export interface CustomKind {
   /** Removes fields that are not in the schema, in place, and returns their paths. */
   prune(object: KubeObject): string[];
   /** Finds the values of embedded objects that cannot be decoded. */
-  undecodable?(object: KubeObject): FieldError[];
+  findDecodeErrors?(object: KubeObject): FieldError[];
   /** Applies the schema's defaults, in place. */
   applyDefaults(object: KubeObject, options?: DefaultingOptions): void;
   /**
@@ -114,7 +114,7 @@ export interface CustomKind {
    */
   readonly convert?: (objects: readonly KubeObject[], apiVersion: string) => Promise<KubeObject[]>;
   /** Finds another version of the kind, even if that version is not served. */
-  readonly version?: (apiVersion: string) => KindInfo | undefined;
+  readonly findVersion?: (apiVersion: string) => KindInfo | undefined;
   /** Fields that field selectors can use, such as `spec.color`. */
   readonly selectableFields: readonly string[];
 }

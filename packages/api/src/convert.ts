@@ -34,7 +34,7 @@ export function fromStored(kind: KindInfo, object: KubeObject): KubeObject {
 function customFromStored(kind: KindInfo, custom: CustomKind, object: KubeObject): KubeObject {
   const converted: KubeObject = { ...object, apiVersion: groupVersionOf(kind), kind: kind.kind };
   const storedVersion =
-    object.apiVersion === converted.apiVersion ? custom : custom.version?.(object.apiVersion)?.custom;
+    object.apiVersion === converted.apiVersion ? custom : custom.findVersion?.(object.apiVersion)?.custom;
   if (storedVersion === undefined && custom.prune(converted).length > 0)
     throw removedVersionError(object.apiVersion);
   storedVersion?.prune(converted);

@@ -15,8 +15,8 @@ export interface Decoded<T> {
   readonly unknownFields: readonly string[];
 }
 
-const schemaOfSchemas = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps';
-const schemaUnions: ReadonlySet<string> = new Set([
+const jsonSchemaPropsType = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps';
+const unionTypedFields: ReadonlySet<string> = new Set([
   'additionalItems',
   'additionalProperties',
   'dependencies',
@@ -94,7 +94,7 @@ function decodeCustom(
   const { object, unknownFields } = decodeAs(metadataSchema, value.metadata ?? {}, errorPrefix);
   const name = typeof object.name === 'string' ? object.name : '';
   const decoded: KubeObject = { ...deepClone(value), apiVersion, kind, metadata: { ...object, name } };
-  const [firstError] = custom.undecodable?.(decoded) ?? [];
+  const [firstError] = custom.findDecodeErrors?.(decoded) ?? [];
   if (firstError !== undefined)
     throw statusErrors.badRequest(`${errorPrefix}: ${firstError.field}: ${firstError.message}`);
   const prunedFields = custom.prune(decoded);
@@ -141,8 +141,8 @@ class Decoder {
 
   #decodeField(typeName: string, field: Field, value: unknown, path: string): unknown {
     try {
-      const isUnion = typeName === schemaOfSchemas && schemaUnions.has(field.name);
-      return isUnion ? this.#union(field, value, path) : this.#decodeValue(field.type, value, path);
+      const isUnion = typeName === jsonSchemaPropsType && unionTypedFields.has(field.name);
+      return isUnion ? this.#decodeUnion(field, value, path) : this.#decodeValue(field.type, value, path);
     } catch (error) {
       if (error instanceof MismatchError) error.addField(typeName, field);
       throw error;
@@ -154,30 +154,30 @@ class Decoder {
    * unexpected type is rejected in fields that take a schema or a boolean, and counts as absent (undefined)
    * elsewhere.
    */
-  #union({ name, type }: Field, value: unknown, path: string): unknown {
+  #decodeUnion({ name, type }: Field, value: unknown, path: string): unknown {
     if (name === 'dependencies') {
       if (!isObject(value)) throw new MismatchError(type, value);
       const entries = Object.entries(value).map(([key, item]) => {
         const fieldPath = `${path}.${key}`;
         if (!Array.isArray(item))
-          return [key, isObject(item) ? this.decodeStruct(schemaOfSchemas, item, fieldPath) : undefined];
-        return [key, item.map((entry) => this.#scalar('string', entry))];
+          return [key, isObject(item) ? this.decodeStruct(jsonSchemaPropsType, item, fieldPath) : undefined];
+        return [key, item.map((entry) => this.#decodeScalar('string', entry))];
       });
       return Object.fromEntries(entries.filter(([, item]) => item !== undefined));
     }
-    if (isObject(value)) return this.decodeStruct(schemaOfSchemas, value, path);
+    if (isObject(value)) return this.decodeStruct(jsonSchemaPropsType, value, path);
     if (name !== 'items') {
       if (typeof value === 'boolean') return value;
       throw this.#badRequest('boolean or JSON schema expected');
     }
     if (!Array.isArray(value)) return undefined;
-    return value.map((item, at) => this.decodeStruct(schemaOfSchemas, item, `${path}[${at}]`));
+    return value.map((item, at) => this.decodeStruct(jsonSchemaPropsType, item, `${path}[${at}]`));
   }
 
   #decodeValue(type: FieldType, value: unknown, path: string): unknown {
     switch (type.is) {
       case 'scalar':
-        return this.#scalar(type.scalar, value);
+        return this.#decodeScalar(type.scalar, value);
       case 'list':
         if (!Array.isArray(value)) throw new MismatchError(type, value);
         return value.map((item, at) => this.#decodeItem(type.of, item, `${path}[${at}]`));
@@ -196,10 +196,10 @@ class Decoder {
 
   /** A null in a list or map becomes the zero value of its type: `data: {a: }` contains an empty string. */
   #decodeItem(type: FieldType, value: unknown, path: string): unknown {
-    return this.#decodeValue(type, value ?? zeroOf(type), path);
+    return this.#decodeValue(type, value ?? zeroValueOf(type), path);
   }
 
-  #scalar(type: ScalarType, rawValue: unknown): unknown {
+  #decodeScalar(type: ScalarType, rawValue: unknown): unknown {
     // Only untyped fields keep bigints. For all other fields they are converted to numbers.
     const value = typeof rawValue === 'bigint' && type !== 'any' ? Number(rawValue) : rawValue;
     switch (type) {
@@ -238,7 +238,7 @@ class Decoder {
       case 'quantity':
         return this.#decodeQuantity(value);
       case 'intOrString':
-        return typeof value === 'string' ? value : this.#scalar('int32', value);
+        return typeof value === 'string' ? value : this.#decodeScalar('int32', value);
       default:
         return type satisfies never;
     }
@@ -265,12 +265,12 @@ function scalarMismatchError(scalar: ScalarType, value: unknown): MismatchError 
  * padding and ignores line breaks.
  */
 function canonicalBase64(text: string): string | undefined {
-  const whole = text.replace(/[\r\n]/g, '');
-  if (whole.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(whole)) return undefined;
-  return whole.endsWith('=') ? Buffer.from(whole, 'base64').toString('base64') : whole;
+  const singleLine = text.replace(/[\r\n]/g, '');
+  if (singleLine.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(singleLine)) return undefined;
+  return singleLine.endsWith('=') ? Buffer.from(singleLine, 'base64').toString('base64') : singleLine;
 }
 
-function zeroOf(type: FieldType): unknown {
+function zeroValueOf(type: FieldType): unknown {
   if (type.is === 'scalar') return zeroScalars[type.scalar];
   return type.is === 'list' ? [] : {};
 }

@@ -52,8 +52,8 @@ function dropZeroValues(kind: KindInfo, object: KubeObject): void {
 
 /** Applies the defaults of a type and of its nested types, in place. */
 function applyTypeDefaults(typeName: string, object: JsonObject): void {
-  const short = shortType(typeName);
-  if (short === 'core.v1.PodSpec') {
+  const shortName = shortType(typeName);
+  if (shortName === 'core.v1.PodSpec') {
     defaultPodSpec(object);
     return;
   }
@@ -64,7 +64,7 @@ function applyTypeDefaults(typeName: string, object: JsonObject): void {
     object[name] ??= typeof value === 'object' ? deepClone(value) : value;
   }
   for (const name of structFields(typeName)) object[name] ??= {};
-  conditionalDefaults[short]?.(object);
+  conditionalDefaults[shortName]?.(object);
   for (const { name, type } of defaultableFields(typeName)) applyNestedDefaults(type, object[name]);
 }
 

@@ -30,7 +30,7 @@ const alphaFeature: Feature = { since: neverVersion };
  * gates, if there is one. A field that was added after the oldest version and has no row is alpha, and is
  * always dropped.
  */
-const table = {
+const featureTable = {
   KubeletPSI: { since: 34 },
   PreventStaticPodAPIReferences: { since: 34 },
 
@@ -156,8 +156,8 @@ const table = {
   ServiceAccountSecretsColumn: { until: 34 },
 } satisfies Record<string, Feature>;
 
-export type FeatureName = keyof typeof table;
-export const features: Readonly<Record<FeatureName, Feature>> = table;
+export type FeatureName = keyof typeof featureTable;
+export const features: Readonly<Record<FeatureName, Feature>> = featureTable;
 
 export function isFeatureEnabled(cluster: Versioned, { since = 0, until = neverVersion, isEarly }: Feature): boolean {
   const minor = minorOf(cluster);

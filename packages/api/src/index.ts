@@ -17,7 +17,7 @@ export { JsonPathError } from './json/json-path-syntax.js';
 export { shareParts } from './json/share-parts.js';
 export * from './kinds.js';
 export { applyLateRules } from './normalize/late-rules.js';
-export { normalize, normalizeObject, sameStatus, sameStored } from './normalize/normalize.js';
+export { normalize, normalizeObject, sameStatus, equalWhenStored } from './normalize/normalize.js';
 export { withNulls, withoutNulls } from './normalize/nulls.js';
 export { roundResources } from './normalize/round-resources.js';
 export { atomicFields } from './patch/atomic.js';
@@ -25,7 +25,7 @@ export {
   decodeIntent,
   isIntentSchemaError,
   undeclaredFieldsMessage,
-  untypedIntentError,
+  intentSchemaError,
 } from './patch/declared.js';
 export { managedFieldsError } from './patch/entries.js';
 export type { ConvertVersion } from './patch/field-versions.js';
@@ -76,7 +76,7 @@ export {
   withReservation,
 } from './shared/resource-claims.js';
 export { isDeploymentSettled, type RolloutStage, rolloutProgress, rolloutStage } from './shared/rollout.js';
-export { kubernetesMinorInRecord, storeRecord } from './shared/store-record.js';
+export { kubernetesMinorInRecord, encodeFormatRecord } from './shared/store-record.js';
 export * from './shared/streams.js';
 export { apiError, fieldErrors, statusErrors } from './status-errors.js';
 export { isCaBundle } from './validate/client-config.js';
@@ -113,7 +113,7 @@ export {
   parseCidr,
   parseIp,
   sizeOfCidr,
-  standardCidr,
+  canonicalCidr,
   standardIp,
 } from './values/ip.js';
 export { formatAge, generateName, microTimestamp, stableHash, timestamp } from './values/names.js';
@@ -140,6 +140,6 @@ export { warningsFor } from './warnings/index.js';
 export { parseYaml, decodeYamlBody } from './yaml/yaml.js';
 export { YamlEditor } from './yaml/yaml-editor.js';
 export { parseFirstDocument, parseManifests } from './yaml/yaml-files.js';
-export { lineOfField, type YamlMap, type YamlNode, yamlNodes } from './yaml/yaml-nodes.js';
+export { lineOfField, type YamlMap, type YamlNode, parseYamlNodes } from './yaml/yaml-nodes.js';
 export { parseDocuments } from './yaml/yaml-parser.js';
 export { yamlText } from './yaml/yaml-text.js';

@@ -10,7 +10,7 @@ export type KindRow = Pick<
 
 /** Parses a line of generated/resources.ts. */
 export function parseResource(line: string): KindRow {
-  const [groupVersion = '', kind = '', resource = '', scope, schema = '', verbs = '', ...subs] =
+  const [groupVersion = '', kind = '', resource = '', scope, schema = '', verbs = '', ...subresourceEntries] =
     line.split(' ');
   const [group = '', version = ''] = groupVersion.split('/');
   return {
@@ -21,8 +21,8 @@ export function parseResource(line: string): KindRow {
     namespaced: scope === 'namespaced',
     schema,
     verbs: verbs.split(','),
-    subresources: subs.map((sub) => {
-      const [name = '', subresourceVerbs = '', body] = sub.split(':');
+    subresources: subresourceEntries.map((entry) => {
+      const [name = '', subresourceVerbs = '', body] = entry.split(':');
       const [bodyGroup = '', bodyVersion = '', bodyKind = ''] = body?.split('/') ?? [];
       const bodyType = {
         ...(bodyGroup === '-' ? {} : { group: bodyGroup }),

@@ -8,8 +8,8 @@ import type { Versioned } from './version.js';
 
 const allVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'update', 'watch'] as const;
 const readWriteVerbs = ['get', 'patch', 'update'] as const;
-const status: SubresourceInfo = { name: 'status', verbs: readWriteVerbs };
-const scale: SubresourceInfo = {
+const statusSubresource: SubresourceInfo = { name: 'status', verbs: readWriteVerbs };
+const scaleSubresource: SubresourceInfo = {
   name: 'scale',
   verbs: readWriteVerbs,
   group: 'autoscaling',
@@ -195,8 +195,8 @@ export function isKindNamed(kind: KindInfo, typedName: string): boolean {
 /** The subresources of one version of a custom resource. */
 export function customSubresources({ subresources }: CustomResourceDefinitionVersion): SubresourceInfo[] {
   return [
-    ...(subresources?.status === undefined ? [] : [status]),
-    ...(subresources?.scale === undefined ? [] : [scale]),
+    ...(subresources?.status === undefined ? [] : [statusSubresource]),
+    ...(subresources?.scale === undefined ? [] : [scaleSubresource]),
   ];
 }
 
@@ -232,8 +232,8 @@ export function qualifiedResource(kind: Pick<KindInfo, 'group' | 'resource'>): s
  */
 export function objectPath(kind: KindInfo, namespace?: string, name?: string): string {
   const root = kind.group === '' ? `/api/${kind.version}` : `/apis/${kind.group}/${kind.version}`;
-  const scope =
+  const namespaceSegment =
     kind.namespaced && namespace !== undefined ? `/namespaces/${encodeURIComponent(namespace)}` : '';
   const nameSegment = name === undefined ? '' : `/${encodeURIComponent(name)}`;
-  return `${root}${scope}/${kind.resource}${nameSegment}`;
+  return `${root}${namespaceSegment}/${kind.resource}${nameSegment}`;
 }

@@ -138,10 +138,10 @@ function parseType(text: string): FieldType {
   if (text.startsWith('[]')) return { is: 'list', of: parseType(text.slice(2)) };
   if (text.startsWith('{}')) return { is: 'map', of: parseType(text.slice(2)) };
   if (text.startsWith('@')) return { is: 'object', name: internString(text.slice(1)) };
-  return { is: 'scalar', scalar: scalars.find((scalar) => scalar === text) ?? 'any' };
+  return { is: 'scalar', scalar: scalarTypes.find((scalar) => scalar === text) ?? 'any' };
 }
 
-const scalars: readonly ScalarType[] = [
+const scalarTypes: readonly ScalarType[] = [
   'string',
   'boolean',
   'number',

@@ -164,10 +164,10 @@ export const fieldErrors = {
       detail,
     ),
   }),
-  notSupported: (field: string, value: unknown, supported: readonly string[]): FieldError => ({
+  notSupported: (field: string, value: unknown, supportedValues: readonly string[]): FieldError => ({
     reason: 'FieldValueNotSupported',
     field,
-    message: `Unsupported value: ${formatValue(value)}: supported values: ${supported.map((choice) => `"${choice}"`).join(', ')}`,
+    message: `Unsupported value: ${formatValue(value)}: supported values: ${supportedValues.map((choice) => `"${choice}"`).join(', ')}`,
   }),
   duplicate: (field: string, value: unknown, detail = ''): FieldError => ({
     reason: 'FieldValueDuplicate',

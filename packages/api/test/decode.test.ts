@@ -262,20 +262,20 @@ t.test('the QoS class depends on requests and limits', async (t) => {
 });
 
 t.test('Deployments, ReplicaSets, Services, Namespaces, Secrets and Nodes get their defaults', async (t) => {
-  const spec = (kind: Parameters<typeof decodeWithDefaults>[0], input: object) =>
+  const defaultedSpec = (kind: Parameters<typeof decodeWithDefaults>[0], input: object) =>
     decodeWithDefaults(kind, { metadata: { name: 'x' }, spec: input }).spec;
-  t.match(spec(deploymentKind, {}), {
+  t.match(defaultedSpec(deploymentKind, {}), {
     replicas: 1,
     revisionHistoryLimit: 10,
     progressDeadlineSeconds: 600,
     strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%', maxUnavailable: '25%' } },
   });
-  t.match(spec(deploymentKind, { strategy: { type: 'Recreate' }, replicas: 0 }), {
+  t.match(defaultedSpec(deploymentKind, { strategy: { type: 'Recreate' }, replicas: 0 }), {
     replicas: 0,
     strategy: { type: 'Recreate' },
   });
-  t.match(spec(replicaSetKind, {}), { replicas: 1 });
-  t.match(spec(serviceKind, { ports: [{ port: 80 }], type: 'NodePort' }), {
+  t.match(defaultedSpec(replicaSetKind, {}), { replicas: 1 });
+  t.match(defaultedSpec(serviceKind, { ports: [{ port: 80 }], type: 'NodePort' }), {
     sessionAffinity: 'None',
     ports: [{ port: 80, targetPort: 80, protocol: 'TCP' }],
     externalTrafficPolicy: 'Cluster',

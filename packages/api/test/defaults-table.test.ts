@@ -17,7 +17,7 @@ const podWithVolume = (source: object) => podWith({ volumes: [{ name: 'v', ...so
 const jobWith = (spec: object) => ({ spec: { template, ...spec } });
 const serviceWith = (spec: object) => ({ spec: { ports: [{ port: 80 }], ...spec } });
 const firstContainer = 'spec.containers.0';
-const volume = 'spec.volumes.0';
+const firstVolume = 'spec.volumes.0';
 
 /**
  * Each row has a kind, an object, the path of a field, and its expected default (undefined: none). The
@@ -95,31 +95,31 @@ const rows: readonly (readonly [kind: string, body: object, path: string, value:
     { cpu: '500m', memory: '1Gi' },
   ],
   ['pods', podWith({ initContainers: containers }), 'spec.initContainers.0.imagePullPolicy', 'Always'],
-  ['pods', podWithVolume({}), `${volume}.emptyDir`, {}],
-  ['pods', podWithVolume({ secret: { secretName: 's' } }), `${volume}.secret.defaultMode`, 0o644],
-  ['pods', podWithVolume({ secret: { secretName: 's', defaultMode: 0 } }), `${volume}.secret.defaultMode`, 0],
-  ['pods', podWithVolume({ configMap: { name: 's' } }), `${volume}.configMap.defaultMode`, 0o644],
-  ['pods', podWithVolume({ downwardAPI: {} }), `${volume}.downwardAPI.defaultMode`, 0o644],
-  ['pods', podWithVolume({ projected: { sources: [] } }), `${volume}.projected.defaultMode`, 0o644],
+  ['pods', podWithVolume({}), `${firstVolume}.emptyDir`, {}],
+  ['pods', podWithVolume({ secret: { secretName: 's' } }), `${firstVolume}.secret.defaultMode`, 0o644],
+  ['pods', podWithVolume({ secret: { secretName: 's', defaultMode: 0 } }), `${firstVolume}.secret.defaultMode`, 0],
+  ['pods', podWithVolume({ configMap: { name: 's' } }), `${firstVolume}.configMap.defaultMode`, 0o644],
+  ['pods', podWithVolume({ downwardAPI: {} }), `${firstVolume}.downwardAPI.defaultMode`, 0o644],
+  ['pods', podWithVolume({ projected: { sources: [] } }), `${firstVolume}.projected.defaultMode`, 0o644],
   [
     'pods',
     podWithVolume({ projected: { sources: [{ serviceAccountToken: { path: 't' } }] } }),
-    `${volume}.projected.sources.0.serviceAccountToken.expirationSeconds`,
+    `${firstVolume}.projected.sources.0.serviceAccountToken.expirationSeconds`,
     3600,
   ],
-  ['pods', podWithVolume({ hostPath: { path: '/' } }), `${volume}.hostPath.type`, ''],
+  ['pods', podWithVolume({ hostPath: { path: '/' } }), `${firstVolume}.hostPath.type`, ''],
   [
     'pods',
     podWithVolume({ iscsi: { targetPortal: 'p', iqn: 'i', lun: 0 } }),
-    `${volume}.iscsi.iscsiInterface`,
+    `${firstVolume}.iscsi.iscsiInterface`,
     'default',
   ],
-  ['pods', podWithVolume({ rbd: { monitors: ['m'], image: 'i' } }), `${volume}.rbd.pool`, 'rbd'],
-  ['pods', podWithVolume({ rbd: { monitors: ['m'], image: 'i' } }), `${volume}.rbd.user`, 'admin'],
+  ['pods', podWithVolume({ rbd: { monitors: ['m'], image: 'i' } }), `${firstVolume}.rbd.pool`, 'rbd'],
+  ['pods', podWithVolume({ rbd: { monitors: ['m'], image: 'i' } }), `${firstVolume}.rbd.user`, 'admin'],
   [
     'pods',
     podWithVolume({ rbd: { monitors: ['m'], image: 'i' } }),
-    `${volume}.rbd.keyring`,
+    `${firstVolume}.rbd.keyring`,
     '/etc/ceph/keyring',
   ],
   // Helm charts often use an empty value to request the default.

@@ -35,13 +35,13 @@ t.test('every kind and every list has a description', (t) => {
 
 t.test('every field has a description, unless it occurs only within alpha fields', (t) => {
   const nestedTypes = new Set(fields.map(({ field }) => innerType(field.type)));
-  const used = new Set(typeNames.filter((type) => !nestedTypes.has(type)));
-  for (const type of used)
+  const reachableTypes = new Set(typeNames.filter((type) => !nestedTypes.has(type)));
+  for (const type of reachableTypes)
     for (const field of objectType(type).values())
-      if (!isAlphaField(type, field)) used.add(innerType(field.type) ?? type);
+      if (!isAlphaField(type, field)) reachableTypes.add(innerType(field.type) ?? type);
   t.strictSame(
     fields
-      .filter(({ type }) => used.has(type))
+      .filter(({ type }) => reachableTypes.has(type))
       .filter(({ type, field }) => fieldDescription(type, field.name) === undefined)
       .map(({ type, field }) => `${shortType(type)}.${field.name}`),
     [],

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import t from 'tap';
 import { deepClone, duplicateFields, parseTextStrictly } from '../src/json/json.js';
 
-const settings = { seed: 1, numRuns: 300 };
+const fastCheckOptions = { seed: 1, numRuns: 300 };
 /**
  * Generates object keys and strings. The set is small, so that duplicate keys are likely, and it includes
  * quotes, colons and backslashes, which could confuse a scanner.
@@ -21,14 +21,14 @@ const { text } = fc.letrec<{ text: string }>((tie) => ({
 }));
 
 t.test('`parseTextStrictly` finds every duplicate key', async (t) => {
-  let withRepeats = 0;
+  let casesWithDuplicates = 0;
   const findsAllDuplicates = (json: string) => {
     const expectedPaths = duplicateFields(json);
-    if (expectedPaths.length > 0) withRepeats += 1;
+    if (expectedPaths.length > 0) casesWithDuplicates += 1;
     return parseTextStrictly(json).duplicates.length === expectedPaths.length;
   };
-  t.doesNotThrow(() => fc.assert(fc.property(text, findsAllDuplicates), settings));
-  t.ok(withRepeats > 10);
+  t.doesNotThrow(() => fc.assert(fc.property(text, findsAllDuplicates), fastCheckOptions));
+  t.ok(casesWithDuplicates > 10);
 });
 
 t.test('`deepClone` preserves the JSON, even with a `__proto__` field', async (t) => {
@@ -36,7 +36,7 @@ t.test('`deepClone` preserves the JSON, even with a `__proto__` field', async (t
     const value: unknown = JSON.parse(json);
     return JSON.stringify(deepClone(value)) === JSON.stringify(value);
   };
-  t.doesNotThrow(() => fc.assert(fc.property(text, isClonedExactly), settings));
+  t.doesNotThrow(() => fc.assert(fc.property(text, isClonedExactly), fastCheckOptions));
 });
 
 t.test('a repeated key is found even with many spaces before its colon', async (t) => {

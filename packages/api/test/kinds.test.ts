@@ -22,7 +22,7 @@ import { decodeWithDefaults } from './support.js';
 
 const everyKind = [...kinds, ...viewKinds, ...reviewKinds];
 /** ComponentStatus and Binding are defined separately, so they are not in `everyKind`. */
-const unserved = ['ComponentStatus', 'Binding'];
+const separateKinds = ['ComponentStatus', 'Binding'];
 
 /** OpenAPI has only the action `connect`. Discovery lists the RBAC verb for each HTTP method instead. */
 const connectVerbs = (subresource: string) =>
@@ -35,7 +35,7 @@ t.test(
       const openApiRow = parseResource(line);
       const kind = findKind(openApiRow);
       if (kind === undefined) {
-        t.ok(unserved.includes(openApiRow.kind), `${openApiRow.kind} is not served`);
+        t.ok(separateKinds.includes(openApiRow.kind), `${openApiRow.kind} is not served`);
         continue;
       }
       const { resource, namespaced, schema: rootSchema } = kind;
@@ -44,19 +44,19 @@ t.test(
         { resource: openApiRow.resource, namespaced: openApiRow.namespaced, schema: openApiRow.schema },
       );
       t.strictSame([...kind.verbs].sort(), [...openApiRow.verbs].sort(), `verbs of ${openApiRow.kind}`);
-      for (const sub of kind.subresources) {
-        const publishedSubresource = openApiRow.subresources.find(({ name }) => name === sub.name);
+      for (const subresource of kind.subresources) {
+        const publishedSubresource = openApiRow.subresources.find(({ name }) => name === subresource.name);
         const verbs = (publishedSubresource?.verbs ?? []).flatMap((verb) =>
-          verb === 'connect' ? connectVerbs(sub.name) : verb,
+          verb === 'connect' ? connectVerbs(subresource.name) : verb,
         );
-        t.strictSame([...sub.verbs].sort(), verbs.sort(), `${openApiRow.resource}/${sub.name}`);
+        t.strictSame([...subresource.verbs].sort(), verbs.sort(), `${openApiRow.resource}/${subresource.name}`);
       }
       const presenceInBoth = (name: string) =>
-        [openApiRow, kind].map((resource) => resource.subresources.some((sub) => sub.name === name));
+        [openApiRow, kind].map((resource) => resource.subresources.some((subresource) => subresource.name === name));
       for (const name of ['status', 'scale'])
         t.strictSame(presenceInBoth(name)[0], presenceInBoth(name)[1], `${openApiRow.resource}/${name}`);
     }
-    t.equal(everyKind.length, resources.length - unserved.length);
+    t.equal(everyKind.length, resources.length - separateKinds.length);
   },
 );
 
@@ -69,8 +69,8 @@ t.test('each name identifies one kind, and discovery lists the preferred version
   t.equal(findResourceByName('hpa')?.version, 'v2');
   t.equal(findResourceByName('events')?.group, '');
   t.equal(findResourceByName('events.events.k8s.io')?.group, 'events.k8s.io');
-  const shorts = kinds.flatMap(({ shortNames }) => shortNames);
-  t.equal(new Set(shorts).size, shorts.length);
+  const allShortNames = kinds.flatMap(({ shortNames }) => shortNames);
+  t.equal(new Set(allShortNames).size, allShortNames.length);
   const discoveryOrder = groupVersions({}).map(groupVersionOf);
   t.ok(discoveryOrder.indexOf('autoscaling/v2') < discoveryOrder.indexOf('autoscaling/v1'), 'the preferred version is first');
   t.equal(new Set(discoveryOrder).size, discoveryOrder.length);
@@ -113,7 +113,7 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     type: 'Resource',
     resource: { name: 'cpu', target: { type: 'Utilization', averageUtilization: 70 } },
   };
-  const stored = decodeWithDefaults(v2, {
+  const storedHpa = decodeWithDefaults(v2, {
     metadata: { name: 'x' },
     spec: {
       scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' },
@@ -123,7 +123,7 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
     },
     status: { desiredReplicas: 1, conditions: [{ type: 'AbleToScale', status: 'True' }] },
   });
-  const servedHpa = fromStored(v1, stored);
+  const servedHpa = fromStored(v1, storedHpa);
   t.match(servedHpa, {
     apiVersion: 'autoscaling/v1',
     spec: { targetCPUUtilizationPercentage: 70, maxReplicas: 3 },
@@ -131,7 +131,7 @@ t.test('HPAs and Events convert between API versions without loss', async (t) =>
   t.strictSame(JSON.parse(servedHpa.metadata.annotations?.['autoscaling.alpha.kubernetes.io/metrics'] ?? ''), [
     { type: 'Pods', pods: { metricName: 'rps', targetAverageValue: '5' } },
   ]);
-  t.strictSame(toStored(v1, servedHpa), stored);
+  t.strictSame(toStored(v1, servedHpa), storedHpa);
   const minimalHpa = decodeWithDefaults(v1, {
     metadata: { name: 'x' },
     spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'D', name: 'd' }, maxReplicas: 3 },

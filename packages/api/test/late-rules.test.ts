@@ -12,7 +12,7 @@ const volume = {
   name: 'v',
   downwardAPI: { items: [{ path: 'a', fieldRef: { fieldPath: 'metadata.name' } }] },
 };
-const workload = (podSpec: object = {}, metadata: object = {}) => ({
+const buildWorkload = (podSpec: object = {}, metadata: object = {}) => ({
   metadata: { name: 'a', ...metadata },
   spec: {
     selector: { matchLabels: { a: 'b' } },
@@ -24,28 +24,28 @@ const workload = (podSpec: object = {}, metadata: object = {}) => ({
 });
 
 t.test('a new object loses disabled fields and gets all defaults', async (t) => {
-  const object = decodeWithDefaults(deploymentKind, workload());
+  const object = decodeWithDefaults(deploymentKind, buildWorkload());
   applyLateRules(deploymentKind, object);
   t.notMatch(JSON.stringify(object.spec), 'stopSignal');
   t.match(JSON.stringify(object.spec), '"apiVersion":"v1"');
 });
 
 t.test('a stored pod template stays unchanged in a Deployment and its ReplicaSet', async (t) => {
-  const stored = decodeWithDefaults(deploymentKind, workload());
-  const updated = deepClone(stored);
-  applyLateRules(deploymentKind, updated, stored);
-  t.strictSame(updated, stored);
-  const replicaSet = decodeWithDefaults(replicaSetKind, workload({}, { ownerReferences: [{ kind: 'Deployment' }] }));
+  const oldDeployment = decodeWithDefaults(deploymentKind, buildWorkload());
+  const newDeployment = deepClone(oldDeployment);
+  applyLateRules(deploymentKind, newDeployment, oldDeployment);
+  t.strictSame(newDeployment, oldDeployment);
+  const replicaSet = decodeWithDefaults(replicaSetKind, buildWorkload({}, { ownerReferences: [{ kind: 'Deployment' }] }));
   const createdReplicaSet = deepClone(replicaSet);
   applyLateRules(replicaSetKind, createdReplicaSet);
   t.strictSame(createdReplicaSet, replicaSet);
 });
 
 t.test('an update may keep a stored validation error, but not add one', async (t) => {
-  const stored = decodeWithDefaults(deploymentKind, workload({ hostname: 'a.b' }));
-  t.strictSame(validate(deploymentKind, deepClone(stored), stored), []);
-  const worse = decodeWithDefaults(deploymentKind, workload({ hostname: 'a.b', subdomain: 'c.d' }));
-  t.strictSame(errorTexts(validate(deploymentKind, worse, stored)), [
+  const oldDeployment = decodeWithDefaults(deploymentKind, buildWorkload({ hostname: 'a.b' }));
+  t.strictSame(validate(deploymentKind, deepClone(oldDeployment), oldDeployment), []);
+  const withNewError = decodeWithDefaults(deploymentKind, buildWorkload({ hostname: 'a.b', subdomain: 'c.d' }));
+  t.strictSame(errorTexts(validate(deploymentKind, withNewError, oldDeployment)), [
     'spec.template.spec.subdomain: Invalid value: "c.d": must not contain dots',
   ]);
 });
@@ -54,7 +54,7 @@ t.test('the number of errors is limited if each error repeats a long list', asyn
   const owner = { apiVersion: 'v1', kind: 'Pod', name: 'a', uid: 'a', controller: true };
   const object = decodeWithDefaults(
     deploymentKind,
-    workload({}, { ownerReferences: Array(5_000).fill(owner) }),
+    buildWorkload({}, { ownerReferences: Array(5_000).fill(owner) }),
   );
   const { length } = validate(deploymentKind, object);
   t.ok(length > 0 && length < 20, `${length} errors`);

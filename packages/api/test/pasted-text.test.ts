@@ -1,5 +1,5 @@
 import t from 'tap';
-import { parseFirstDocument, parseManifests, yamlNodes } from '../src/index.js';
+import { parseFirstDocument, parseManifests, parseYamlNodes } from '../src/index.js';
 
 const configMapHeader = 'apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n';
 
@@ -11,7 +11,7 @@ t.test('copy-and-paste mistakes in YAML are reported with their line number', as
     [`${configMapHeader}data:\n  a: |\n    {{ fine }}\n  b: {{ .Values.x }}\n`, 8, /placeholder/],
     [`${configMapHeader}<<<<<<< HEAD\ndata: {}\n`, 5, /merge conflict/],
   ] as const;
-  for (const parse of [parseManifests, parseFirstDocument, yamlNodes])
+  for (const parse of [parseManifests, parseFirstDocument, parseYamlNodes])
     for (const [text, line, reason] of cases)
       t.throws(() => parse(text), new RegExp(`^line ${line}: .*${reason.source}`));
 });

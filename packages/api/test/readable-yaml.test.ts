@@ -4,7 +4,7 @@ import { readableYaml } from '../src/yaml/readable-yaml.js';
 import { parseDocuments } from '../src/yaml/yaml-parser.js';
 
 t.test('values only get the quotes and escapes that they need', async (t) => {
-  for (const [value, written] of [
+  for (const [value, expectedYaml] of [
     ['-c', '-c'],
     ['10.0.0.1', '10.0.0.1'],
     ['09_2026', '"09_2026"'],
@@ -18,7 +18,7 @@ t.test('values only get the quotes and escapes that they need', async (t) => {
     ['a\n\u001b[2J\u009b', '"a\\n\\e[2J\\x9B"'],
     [2n ** 62n + 1n, '4611686018427387905'],
   ])
-    t.equal(readableYaml({ value }), `value: ${written}\n`);
+    t.equal(readableYaml({ value }), `value: ${expectedYaml}\n`);
 });
 
 t.test('keys keep their order, and the caller chooses the layout of lists', async (t) => {

@@ -1,7 +1,7 @@
 import t from 'tap';
 import { isDeploymentSettled, type KubeObject, rolloutProgress, rolloutStage } from '../src/index.js';
 
-const workload = (kind: string, spec: object, status: object): KubeObject => ({
+const buildWorkload = (kind: string, spec: object, status: object): KubeObject => ({
   apiVersion: 'apps/v1',
   kind,
   metadata: { name: 'web', generation: 2 },
@@ -30,7 +30,7 @@ t.test('the rollout stage depends on the workload kind, its update strategy and 
     ],
     ['StatefulSet', onDeleteSpec, {}, 'unavailable'],
   ] as const) {
-    t.equal(rolloutStage(workload(kind, spec, status)), stage, `${kind} ${JSON.stringify(status)}`);
+    t.equal(rolloutStage(buildWorkload(kind, spec, status)), stage, `${kind} ${JSON.stringify(status)}`);
   }
 });
 
@@ -44,11 +44,11 @@ t.test('the pod counts have the same names for every workload kind', async (t) =
     numberAvailable: 2,
   };
   for (const kind of ['Deployment', 'StatefulSet'])
-    t.strictSame(rolloutProgress(workload(kind, { replicas: 4 }, replicaStatus)), { ...expectedCounts, old: 4 });
-  t.strictSame(rolloutProgress(workload('DaemonSet', {}, daemonSetStatus)), { ...expectedCounts, old: 0 });
+    t.strictSame(rolloutProgress(buildWorkload(kind, { replicas: 4 }, replicaStatus)), { ...expectedCounts, old: 4 });
+  t.strictSame(rolloutProgress(buildWorkload('DaemonSet', {}, daemonSetStatus)), { ...expectedCounts, old: 0 });
 });
 
 t.test('a Deployment with surplus pods is not settled', async (t) => {
-  t.ok(isDeploymentSettled(workload('Deployment', {}, readyStatus)));
-  t.notOk(isDeploymentSettled(workload('Deployment', { replicas: 0 }, readyStatus)));
+  t.ok(isDeploymentSettled(buildWorkload('Deployment', {}, readyStatus)));
+  t.notOk(isDeploymentSettled(buildWorkload('Deployment', { replicas: 0 }, readyStatus)));
 });

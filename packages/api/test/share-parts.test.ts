@@ -6,10 +6,10 @@ const parsePod = (name: string, spec: string): KubeObject =>
 
 t.test('shareParts makes two objects with equal specs refer to the same spec in memory', async (t) => {
   const spec = '{"containers":[{"name":"main"}]}';
-  const similar = parsePod('a', spec);
+  const similarPod = parsePod('a', spec);
   const pod = parsePod('b', spec);
-  shareParts(pod, similar);
-  t.equal(pod.spec, similar.spec);
+  shareParts(pod, similarPod);
+  t.equal(pod.spec, similarPod.spec);
   t.equal(pod.metadata.name, 'b');
 });
 

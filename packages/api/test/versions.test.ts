@@ -30,10 +30,10 @@ t.test('the generated API tables match the pinned inputs and have no manual edit
   const paths = tableNames.map((name) => `packages/api/src/generated/${name}.ts`);
   for (const path of [...paths, 'services/apiserver/src/protobuf/generated/messages.ts']) {
     const [headerLine, ...lines] = readRepoFile(path).split('\n');
-    const sum = createHash('sha256')
+    const checksum = createHash('sha256')
       .update(inputsJson + lines.join('\n'))
       .digest('hex');
-    t.match(headerLine, `Checksum: ${sum.slice(0, 16)}`, `${path} is as 'npm run import' wrote it`);
+    t.match(headerLine, `Checksum: ${checksum.slice(0, 16)}`, `${path} is as 'npm run import' wrote it`);
   }
 });
 
@@ -43,10 +43,10 @@ t.test('each feature names only kinds and fields that exist in its first Kuberne
     for (const { name, since = 0 } of objectType(type).values())
       firstMinorByName.set(`${type.split('.').at(-1)}.${name}`, since);
   // The comparison is negated so that an unknown name, which gives NaN, is reported too.
-  const wrong = Object.values(features).flatMap(({ since = 0, kinds = [], fields }) =>
+  const unavailableNames = Object.values(features).flatMap(({ since = 0, kinds = [], fields }) =>
     [...kinds, ...(fields?.split(/\s+/) ?? [])].filter((name) => !(Number(firstMinorByName.get(name)) <= since)),
   );
-  t.strictSame(wrong, []);
+  t.strictSame(unavailableNames, []);
 });
 
 t.test('each new kind belongs to a feature, so that older versions do not serve it', async (t) => {
@@ -81,14 +81,14 @@ t.test('features depend on the version, and are not enforced if it has the suffi
 
 t.test('only new objects get the defaults of a later version', async (t) => {
   const kind = knownKind('apps', 'v1', 'StatefulSet');
-  const spec = {
+  const podSpec = {
     containers: [{ name: 'c', image: 'i' }],
     volumes: [{ name: 'v', image: { reference: 'a' } }],
   };
-  const stored = decodeWithDefaults(kind, { metadata: { name: 'a' }, spec: { template: { spec } } });
-  const [updated, createdSet] = [deepClone(stored), deepClone(stored)];
-  applyLateRules(kind, updated, stored, clusterWithVersion('1.37'));
-  t.strictSame(updated, stored);
+  const storedSet = decodeWithDefaults(kind, { metadata: { name: 'a' }, spec: { template: { spec: podSpec } } });
+  const [updatedSet, createdSet] = [deepClone(storedSet), deepClone(storedSet)];
+  applyLateRules(kind, updatedSet, storedSet, clusterWithVersion('1.37'));
+  t.strictSame(updatedSet, storedSet);
   applyLateRules(kind, createdSet, undefined, clusterWithVersion('1.37'));
   t.has(createdSet.spec, {
     updateStrategy: { rollingUpdate: { maxUnavailable: 1 } },

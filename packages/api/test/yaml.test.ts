@@ -3,7 +3,7 @@ import t from 'tap';
 import { parseFirstDocument, parseJson, parseManifests, parseYaml, decodeYamlBody } from '../src/index.js';
 import { apiErrorOf } from './support.js';
 
-const tooDeep = /^400 error converting YAML to JSON: nested deeper than 100 levels$/;
+const tooDeepError = /^400 error converting YAML to JSON: nested deeper than 100 levels$/;
 
 t.test('scalars are parsed as in Kubernetes', async (t) => {
   const text = 'a: 0644\nb: 0o644\nc: 644\nd: "0644"\ne: 08\nf: 1.0\ng: 2020-01-01\nh: ~\ni: true\nj: "no"\n';
@@ -81,32 +81,32 @@ t.test('nesting depth is limited in flow style, block style and JSON', async (t)
   const nestedKeys = Array.from({ length: 150 }, (_, index) => `${' '.repeat(index)}a:`).join('\n');
   t.match(
     apiErrorOf(() => parseYaml('['.repeat(5000))),
-    tooDeep,
+    tooDeepError,
   );
   t.match(
     apiErrorOf(() => parseYaml(`"]]]]]": ${'{a: '.repeat(150)}`)),
-    tooDeep,
+    tooDeepError,
   );
   t.match(
     apiErrorOf(() => parseYaml(`${'- '.repeat(150)}a`)),
-    tooDeep,
+    tooDeepError,
   );
   t.match(
     apiErrorOf(() => parseYaml(`${'- '.repeat(500_000)}a`)),
-    tooDeep,
+    tooDeepError,
     'deep nesting is refused before the parser recurses',
   );
   t.match(
     apiErrorOf(() => parseYaml(`a:\n  ${'- '.repeat(500_000)}a`)),
-    tooDeep,
+    tooDeepError,
   );
   t.match(
     apiErrorOf(() => parseYaml(`${'? '.repeat(500_000)}a`)),
-    tooDeep,
+    tooDeepError,
   );
   t.match(
     apiErrorOf(() => parseYaml(nestedKeys)),
-    tooDeep,
+    tooDeepError,
   );
   t.match(
     apiErrorOf(() => parseJson(new TextEncoder().encode('['.repeat(101) + ']'.repeat(101)))),
@@ -121,8 +121,8 @@ t.test('nesting depth is limited in flow style, block style and JSON', async (t)
 });
 
 t.test('an alias that expands too far, or contains itself, is refused', async (t) => {
-  const ten = (name: string) => `[${Array.from({ length: 10 }, () => name).join(', ')}]`;
-  const anchorLine = (name: string, element: string) => `${name}: &${name} ${ten(element)}\n`;
+  const listOfTen = (name: string) => `[${Array.from({ length: 10 }, () => name).join(', ')}]`;
+  const anchorLine = (name: string, element: string) => `${name}: &${name} ${listOfTen(element)}\n`;
   const billionLaughs = ['x', '*a', '*b', '*c', '*d', '*e', '*f', '*g', '*h']
     .map((element, index) => anchorLine('abcdefghi'.charAt(index), element))
     .join('');
@@ -132,7 +132,7 @@ t.test('an alias that expands too far, or contains itself, is refused', async (t
   );
   t.match(
     apiErrorOf(() => parseYaml('a: &a [*a]')),
-    tooDeep,
+    tooDeepError,
   );
   t.match(
     apiErrorOf(() => parseYaml('a: *x')),
@@ -167,14 +167,14 @@ t.test('a key that is not a string is refused', async (t) => {
 t.test('a body of 600 kB is parsed quickly', async (t) => {
   const podYaml =
     '- kind: Pod\n  metadata: {name: a, labels: {a: b}}\n  spec:\n    containers:\n      - name: "c"\n';
-  for (const [label, unit, suffix] of [
+  for (const [label, repeatedText, suffix] of [
     ['objects', podYaml, ''],
     ['items', '- a\n', ''],
     ['flow style', '- {a: 1}\n', ''],
     ['empty lines before the document', '\n', '---\na: 1'],
     ['empty lines of Windows', ' \r\n', '---\na: 1'],
   ] as const) {
-    const text = unit.repeat(600_000 / unit.length) + suffix;
+    const text = repeatedText.repeat(600_000 / repeatedText.length) + suffix;
     const cpuBefore = process.cpuUsage();
     parseYaml(text);
     const { user, system } = process.cpuUsage(cpuBefore);
@@ -217,7 +217,7 @@ t.test('a manifest contains all objects of all documents, and the items of lists
 });
 
 t.test('a manifest that is not an object is rejected, and the error includes the line number', async (t) => {
-  const valid = 'apiVersion: v1\nkind: Pod\nmetadata: {}\n---\n---\n';
+  const validPrefix = 'apiVersion: v1\nkind: Pod\nmetadata: {}\n---\n---\n';
   for (const text of [
     'a',
     '[]',
@@ -225,7 +225,7 @@ t.test('a manifest that is not an object is rejected, and the error includes the
     'apiVersion: v1\nkind: Pod',
     'apiVersion: 1\nkind: Pod\nmetadata: {}',
   ])
-    t.throws(() => parseManifests(valid + text), {
+    t.throws(() => parseManifests(validPrefix + text), {
       message: /^line 6: a manifest needs apiVersion, kind and metadata.name/,
     });
 });
@@ -271,7 +271,7 @@ t.test('JSON in a YAML document is read by the rules of YAML', async (t) => {
   );
   t.match(
     apiErrorOf(() => parseYaml(`{"a":${'['.repeat(200)}${']'.repeat(200)}}`)),
-    tooDeep,
+    tooDeepError,
   );
 });
 

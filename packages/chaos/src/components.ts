@@ -43,4 +43,4 @@ export function isTarget(text: string): boolean {
 }
 
 /** Describes the valid targets, for error messages. */
-export const targetForms = `an instance (etcd-raft-1, node-2), a kind (${targetKinds.join(', ')}), leader, or active ${electedKinds.join(' or active ')}`;
+export const targetSyntaxHelp = `an instance (etcd-raft-1, node-2), a kind (${targetKinds.join(', ')}), leader, or active ${electedKinds.join(' or active ')}`;

@@ -42,12 +42,12 @@ export interface CombinedProcessEffect {
 /** Combines the effects on one component. */
 export function combineProcessEffects(effects: readonly Effect[]): CombinedProcessEffect {
   const processEffects = effects.filter((effect) => 'wholeNode' in effect);
-  const strongest = (candidates: readonly Effect[]): CombinedProcessEffect['process'] =>
+  const strongestState = (candidates: readonly Effect[]): CombinedProcessEffect['process'] =>
     (['down', 'asleep'] as const).find((state) => candidates.some(({ kind }) => kind === state)) ?? 'running';
   const podsStateByProcessState = { running: 'running', asleep: 'frozen', down: 'killed' } as const;
   return {
-    process: strongest(processEffects),
-    pods: podsStateByProcessState[strongest(processEffects.filter(({ wholeNode }) => wholeNode))],
+    process: strongestState(processEffects),
+    pods: podsStateByProcessState[strongestState(processEffects.filter(({ wholeNode }) => wholeNode))],
     killed: processEffects.some(({ killed }) => killed),
     silencedBy: processEffects.find(({ silencedBy }) => silencedBy !== undefined)?.silencedBy,
   };

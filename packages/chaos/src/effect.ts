@@ -70,7 +70,7 @@ export interface TargetResolver {
     options?: { readonly mayBeEmpty: boolean },
   ): readonly Link[];
   /** The results of the fault's lookups. */
-  readonly site?: LookupResults | undefined;
+  readonly lookupResults?: LookupResults | undefined;
 }
 
 export interface FaultPod {

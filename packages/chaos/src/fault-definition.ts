@@ -1,10 +1,10 @@
 import { faultGroup, faultVersion } from './fault-object.js';
 import { faultKinds, faultTypes } from './faults.js';
-import { arraySchema, stringSchema, durationSchema, whole } from './schema.js';
+import { arraySchema, stringSchema, durationSchema, integerSchema } from './schema.js';
 
 const kindsWithoutTarget = faultTypes.flatMap(({ kind, scope }) => (scope === undefined ? [] : `'${kind}'`));
 
-const spec = {
+const specSchema = {
   type: 'object',
   required: ['kind'],
   description:
@@ -44,7 +44,7 @@ const spec = {
   },
 } as const;
 
-const status = {
+const statusSchema = {
   type: 'object',
   properties: {
     phase: { type: 'string', enum: ['Pending', 'Injected', 'Healed', 'Failed'] },
@@ -54,7 +54,7 @@ const status = {
     injectedAt: { type: 'string', format: 'date-time' },
     healedAt: { type: 'string', format: 'date-time' },
     id: { type: 'string' },
-    hits: whole(0, 'The number of requests, or packets and connections, that the last injection affected.'),
+    hits: integerSchema(0, 'The number of requests, or packets and connections, that the last injection affected.'),
     pods: { type: 'array', items: stringSchema('NAMESPACE/NAME of a pod that the last injection selected.') },
     nodes: { type: 'array', items: stringSchema('A node that the last injection affected, along with its pods.') },
     conditions: arraySchema(
@@ -109,7 +109,7 @@ export const faultDefinition = {
             required: ['spec'],
             description:
               'Injects a fault into the cluster. It can affect a process, a link, a disk, a clock, a certificate, DNS, pods, the pod network, or API requests.',
-            properties: { spec, status },
+            properties: { spec: specSchema, status: statusSchema },
           },
         },
       },

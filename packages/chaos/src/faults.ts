@@ -7,7 +7,7 @@
 
 import { isRecord } from '@kubelab/world/helpers';
 import type { FaultType } from './fault-type.js';
-import { FaultError, FieldReader, show } from './fields.js';
+import { FaultError, FieldReader, formatValue } from './fields.js';
 import { apiFaultType } from './kinds/api.js';
 import { certificateFaultType } from './kinds/certificate.js';
 import { clockFaultType } from './kinds/clock.js';
@@ -54,7 +54,7 @@ export const faultKinds = faultTypes.map(({ kind }) => kind);
 export function faultTypeOf(kind: unknown, fieldPath = 'fault'): FaultType<Fault> {
   const type = faultTypes.find((candidate) => candidate.kind === kind);
   if (type !== undefined) return type;
-  throw new FaultError(`${fieldPath}.kind`, `must be one of ${faultKinds.join(', ')}, not ${show(kind)}`);
+  throw new FaultError(`${fieldPath}.kind`, `must be one of ${faultKinds.join(', ')}, not ${formatValue(kind)}`);
 }
 
 /**

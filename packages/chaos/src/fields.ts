@@ -1,4 +1,4 @@
-import { isTarget, targetForms } from './components.js';
+import { isTarget, targetSyntaxHelp } from './components.js';
 import type { LinkDisturbance } from './effect.js';
 import { parseBandwidth, parseDuration, parseRate } from './quantities.js';
 
@@ -48,7 +48,7 @@ export class FieldReader {
   }
 
   /** Returns a field's raw value, and marks the field as known. */
-  take(field: string): unknown {
+  readRaw(field: string): unknown {
     this.#knownFields.add(field);
     return this.#spec[field] ?? undefined;
   }
@@ -64,10 +64,10 @@ export class FieldReader {
   }
 
   readString(field: string): string | undefined {
-    const value = this.take(field);
+    const value = this.readRaw(field);
     if (value === undefined || value === '') return undefined;
     if (typeof value === 'string') return value;
-    throw new FaultError(this.pathOf(field), `must be a string, not ${show(value)}`);
+    throw new FaultError(this.pathOf(field), `must be a string, not ${formatValue(value)}`);
   }
 
   /**
@@ -75,28 +75,28 @@ export class FieldReader {
    * error, because it would select everything.
    */
   readFilter<F extends string>(field: F, expectedText: string, pattern = /./): { readonly [name in F]?: string } {
-    const value = this.take(field);
+    const value = this.readRaw(field);
     if (value === undefined) return {};
     if (typeof value === 'string' && value.length > faultLimits.textLengthMax)
       throw new FaultError(this.pathOf(field), `must have at most ${faultLimits.textLengthMax} characters`);
     if (typeof value !== 'string' || /\p{Cc}/u.test(value) || !pattern.test(value))
-      throw new FaultError(this.pathOf(field), `must be ${expectedText}, not ${show(value)}`);
+      throw new FaultError(this.pathOf(field), `must be ${expectedText}, not ${formatValue(value)}`);
     const result: { [name in F]?: string } = {};
     result[field] = value;
     return result;
   }
 
   /** Reads an optional integer within the given inclusive range. */
-  whole<F extends string>(
+  readInteger<F extends string>(
     field: F,
     { min, max }: { readonly min: number; readonly max: number },
   ): { readonly [name in F]?: number } {
-    const value = this.take(field);
+    const value = this.readRaw(field);
     if (value === undefined) return {};
     if (!isInteger(value) || value < min || value > max)
       throw new FaultError(
         this.pathOf(field),
-        `must be a whole number from ${min} to ${max}, not ${show(value)}`,
+        `must be a whole number from ${min} to ${max}, not ${formatValue(value)}`,
       );
     const result: { [name in F]?: number } = {};
     result[field] = value;
@@ -105,25 +105,25 @@ export class FieldReader {
 
   /** Reads a required field that has one of these values. */
   readChoice<T extends string | number>(field: string, choices: readonly T[]): T {
-    const value = this.take(field);
+    const value = this.readRaw(field);
     const chosen = choices.find((choice) => choice === value);
     if (chosen !== undefined) return chosen;
-    throw new FaultError(this.pathOf(field), `must be one of ${choices.join(', ')}, not ${show(value)}`);
+    throw new FaultError(this.pathOf(field), `must be one of ${choices.join(', ')}, not ${formatValue(value)}`);
   }
 
   readFlag(field: string): boolean {
-    const value = this.take(field);
+    const value = this.readRaw(field);
     if (value === undefined || typeof value === 'boolean') return value === true;
-    throw new FaultError(this.pathOf(field), `must be true or false, not ${show(value)}`);
+    throw new FaultError(this.pathOf(field), `must be true or false, not ${formatValue(value)}`);
   }
 
   readTarget(field: string): string {
-    return requireTarget(this.take(field), this.pathOf(field));
+    return requireTarget(this.readRaw(field), this.pathOf(field));
   }
 
   /** Reads one end of a link: a target or `*`. */
   readLinkEndpoint(field: string): string {
-    const value = this.take(field);
+    const value = this.readRaw(field);
     return value === '*' ? '*' : requireTarget(value, this.pathOf(field), ", or '*' for every component");
   }
 
@@ -132,7 +132,7 @@ export class FieldReader {
     most: number,
     expectedText = 'kinds of messages: [AppendEntries]',
   ): readonly string[] | undefined {
-    const value = this.take(field);
+    const value = this.readRaw(field);
     if (value === undefined) return undefined;
     const isValidList = Array.isArray(value) && value.length > 0 && value.length <= most;
     const items: unknown[] = isValidList ? value : [];
@@ -147,15 +147,15 @@ export class FieldReader {
     { min = 0, max = faultLimits.durationMsMax }: { readonly min?: number; readonly max?: number } = {},
   ): { readonly [name in `${F}Ms`]?: number } {
     const msField: `${F}Ms` = `${field}Ms`;
-    const numericValue = this.take(msField);
-    const text = this.take(field);
+    const numericValue = this.readRaw(msField);
+    const text = this.readRaw(field);
     if (numericValue === undefined && text === undefined) return {};
     const ms =
       typeof numericValue === 'number' ? numericValue : typeof text === 'string' ? parseDuration(text) : undefined;
     const givenField = numericValue === undefined ? field : msField;
     const expectedText = numericValue === undefined ? 'a duration such as 500ms, 30s or 5m' : 'a number of milliseconds';
     if (ms === undefined || !Number.isFinite(ms) || (numericValue !== undefined && text !== undefined))
-      throw new FaultError(this.pathOf(givenField), `must be ${expectedText}, not ${show(numericValue ?? text)}`);
+      throw new FaultError(this.pathOf(givenField), `must be ${expectedText}, not ${formatValue(numericValue ?? text)}`);
     if (ms < min || ms > max)
       throw new FaultError(this.pathOf(givenField), `must be at least ${min} ms and at most ${max} ms`);
     const result: { [name in `${F}Ms`]?: number } = {};
@@ -164,13 +164,13 @@ export class FieldReader {
   }
 
   readRate<F extends string>(field: F): { readonly [name in F]?: number } {
-    const value = this.take(field);
+    const value = this.readRaw(field);
     if (value === undefined) return {};
     const rate = typeof value === 'string' ? parseRate(value) : value;
     if (typeof rate !== 'number' || !(rate >= 0 && rate <= 1))
       throw new FaultError(
         this.pathOf(field),
-        `must be a rate from 0 to 1, or from 0% to 100%, not ${show(value)}`,
+        `must be a rate from 0 to 1, or from 0% to 100%, not ${formatValue(value)}`,
       );
     const result: { [name in F]?: number } = {};
     result[field] = rate;
@@ -178,8 +178,8 @@ export class FieldReader {
   }
 
   readBandwidth(): Pick<LinkDisturbance, 'bandwidthBytesPerSecond'> {
-    const text = this.take('bandwidth');
-    const numericValue = this.take('bandwidthBytesPerSecond');
+    const text = this.readRaw('bandwidth');
+    const numericValue = this.readRaw('bandwidthBytesPerSecond');
     if (text === undefined && numericValue === undefined) return {};
     const rate = typeof text === 'string' ? parseBandwidth(text) : numericValue;
     if (typeof rate === 'number' && rate >= 1 && Number.isFinite(rate))
@@ -191,14 +191,14 @@ export class FieldReader {
 
 function requireTarget(value: unknown, path: string, alternativeText = ''): string {
   if (typeof value === 'string' && isTarget(value)) return value;
-  throw new FaultError(path, `must be ${targetForms}${alternativeText}, not ${show(value)}`);
+  throw new FaultError(path, `must be ${targetSyntaxHelp}${alternativeText}, not ${formatValue(value)}`);
 }
 
 function isInteger(value: unknown): value is number {
   return typeof value === 'number' && Number.isInteger(value);
 }
 
-export function show(value: unknown): string {
+export function formatValue(value: unknown): string {
   return value === undefined ? 'nothing' : JSON.stringify(value);
 }
 

@@ -22,4 +22,4 @@ export { podKey } from './site.js';
 export * from './stage.js';
 export * from './temporary-grant.js';
 export * from './traffic.js';
-export { describeOutage, violationOf } from './violation.js';
+export { describeOutage, describeViolation } from './violation.js';

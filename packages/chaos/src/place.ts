@@ -1,7 +1,7 @@
 // Fault targets that depend on placement, instead of naming a component: pods, the nodes that run them, and
 // zones.
-import { isTarget, kindOf, targetForms } from './components.js';
-import { FaultError, faultLimits, show } from './fields.js';
+import { isTarget, kindOf, targetSyntaxHelp } from './components.js';
+import { FaultError, faultLimits, formatValue } from './fields.js';
 import type { PodSet } from './pod-fault.js';
 import { expandPodSet, parsePodSet } from './pod-set.js';
 
@@ -37,11 +37,11 @@ type TargetCategory = 'components' | 'nodes' | 'pods';
 /** Throws FaultError unless the value is a target of an accepted category. */
 export function requireValidTarget(value: unknown, path: string, acceptedCategories: readonly TargetCategory[]): string {
   const target = typeof value === 'string' && value.length <= faultLimits.textLengthMax ? value : '';
-  const tests = { components: isTarget, nodes: selectsNodes, pods: selectsPods };
-  if (!acceptedCategories.some((category) => tests[category](target))) {
-    const helpByCategory = { components: targetForms, nodes: nodeSyntaxHelp, pods: podSyntaxHelp };
+  const predicates = { components: isTarget, nodes: selectsNodes, pods: selectsPods };
+  if (!acceptedCategories.some((category) => predicates[category](target))) {
+    const helpByCategory = { components: targetSyntaxHelp, nodes: nodeSyntaxHelp, pods: podSyntaxHelp };
     const expectedText = acceptedCategories.map((category) => helpByCategory[category]).join('; or ');
-    throw new FaultError(path, `must be ${expectedText}, not ${show(value)}`);
+    throw new FaultError(path, `must be ${expectedText}, not ${formatValue(value)}`);
   }
   const placement = parsePlacementTarget(target);
   if (placement !== undefined && 'pods' in placement) parsePodSet(placement.pods, path);

@@ -47,7 +47,7 @@ function cutScopeOf(
 ): CutScope | undefined {
   const podKeysWhere = (predicate: (pod: LabelledPod) => boolean) =>
     new Set(pods.filter(predicate).map(({ namespace, name }) => `${namespace}/${name}`));
-  const selected = ({ namespace, name, selector = '' }: PodSet) => {
+  const selectPods = ({ namespace, name, selector = '' }: PodSet) => {
     const matchesLabels = compileSelector(selector);
     return podKeysWhere(
       (pod) => pod.namespace === namespace && (name ?? pod.name) === pod.name && matchesLabels(pod.labels),
@@ -70,13 +70,13 @@ function cutScopeOf(
         ? { state: 'cut from the API', targets, blocks: () => false }
         : { state: 'isolated', targets, blocks };
     case 'podPartition':
-      return partitionScope([selected(fault.from), selected(fault.to)], fault.oneWay === true);
+      return partitionScope([selectPods(fault.from), selectPods(fault.to)], fault.oneWay === true);
     case 'partition': {
       // The fault record does not store the group of a node that was selected by a zone or `*`. All such
       // nodes are treated as one side.
-      const unnamed = nodes.filter((node) => !fault.groups.flat().includes(node));
-      const sides = [...fault.groups, unnamed].filter((group) => group.some((name) => nodes.includes(name)));
-      return unnamed.length === nodes.length ? undefined : partitionScope(sides.map(podsOnNodes), false);
+      const implicitNodes = nodes.filter((node) => !fault.groups.flat().includes(node));
+      const sides = [...fault.groups, implicitNodes].filter((group) => group.some((name) => nodes.includes(name)));
+      return implicitNodes.length === nodes.length ? undefined : partitionScope(sides.map(podsOnNodes), false);
     }
     default:
       return undefined;

@@ -18,11 +18,11 @@ export function formatDuration(ms: number): string {
   ];
   let remainingMs = ms;
   let text = '';
-  for (const [unit, size] of units) {
-    const whole = unit === 'ms' ? Number(remainingMs.toFixed(3)) : Math.floor(remainingMs / size);
-    if (whole === 0) continue;
-    text += `${whole}${unit}`;
-    remainingMs -= whole * size;
+  for (const [unit, unitSize] of units) {
+    const count = unit === 'ms' ? Number(remainingMs.toFixed(3)) : Math.floor(remainingMs / unitSize);
+    if (count === 0) continue;
+    text += `${count}${unit}`;
+    remainingMs -= count * unitSize;
   }
   return text;
 }
@@ -38,8 +38,8 @@ const bytesPerUnit: Readonly<Record<string, number>> = {
 /** Parses `64KB/s`, `1MiB/s` or `500B/s` into bytes per second. */
 export function parseBandwidth(text: string): number | undefined {
   const [, numberText, unit = ''] = /^(\d+(?:\.\d+)?)(B|KB|MB|KiB|MiB)\/s$/.exec(text) ?? [];
-  const size = bytesPerUnit[unit];
-  return numberText === undefined || size === undefined ? undefined : Number(numberText) * size;
+  const unitSize = bytesPerUnit[unit];
+  return numberText === undefined || unitSize === undefined ? undefined : Number(numberText) * unitSize;
 }
 
 export function formatBandwidth(bytesPerSecond: number): string {

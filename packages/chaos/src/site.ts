@@ -12,9 +12,9 @@ export const allAddresses = { ranges: ['0.0.0.0/0', '::/0'] };
 
 export const podKey = ({ namespace, name }: FaultPod): string => `${namespace}/${name}`;
 
-export function requireLookupResults({ site }: TargetResolver): LookupResults {
-  if (site === undefined) throw new FaultError('fault.target', 'this cluster cannot look up pods or nodes');
-  return site;
+export function requireLookupResults({ lookupResults }: TargetResolver): LookupResults {
+  if (lookupResults === undefined) throw new FaultError('fault.target', 'this cluster cannot look up pods or nodes');
+  return lookupResults;
 }
 
 /** Returns the instance names that a component, `zone=` or `node-of/` target selects. */
@@ -86,7 +86,7 @@ export function groupPodUidsByNode(
 }
 
 /** Warns about pods that use the host's network, whose packets cannot be filtered separately. */
-export function uncutPodWarnings(cluster: TargetResolver, node: string): string[] {
+export function hostNetworkWarnings(cluster: TargetResolver, node: string): string[] {
   const facts = requireLookupResults(cluster).nodeFacts(node);
   if (typeof facts === 'string' || !facts.sharesNetwork) return [];
   return facts.pods

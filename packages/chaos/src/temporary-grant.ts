@@ -45,11 +45,11 @@ function isTemporaryGrant(value: unknown): value is TemporaryGrant {
 async function applyRoleAndBinding({ patch }: Grantor, { namespace, objects }: TemporaryGrant): Promise<void> {
   const apiGroup = 'rbac.authorization.k8s.io';
   const apiVersion = `${apiGroup}/v1`;
-  const scope = namespace ? `/namespaces/${encodeURIComponent(namespace)}` : '';
+  const namespacePath = namespace ? `/namespaces/${encodeURIComponent(namespace)}` : '';
   const roleKind = namespace ? 'Role' : 'ClusterRole';
   const apply = (kind: string, content: object) =>
     patch({
-      path: `/apis/${apiVersion}${scope}/${kind.toLowerCase()}s/${temporaryGrantName}`,
+      path: `/apis/${apiVersion}${namespacePath}/${kind.toLowerCase()}s/${temporaryGrantName}`,
       query: { fieldManager: 'kubelab-scenario', force: 'true' },
       contentType: 'application/apply-patch+yaml',
       body: JSON.stringify({ apiVersion, kind, metadata: { name: temporaryGrantName }, ...content }),

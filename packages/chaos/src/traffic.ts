@@ -18,7 +18,7 @@ interface TrafficFaultHandler {
  * For each kind of traffic fault, the component that applies it, and the RPC methods that the chaos engine
  * calls on that component.
  */
-export const trafficCarriers: Readonly<Record<TrafficFault['kind'], TrafficFaultHandler>> = {
+export const trafficFaultHandlers: Readonly<Record<TrafficFault['kind'], TrafficFaultHandler>> = {
   api: { component: 'apiserver', methods: apiFaultMethods },
   podPartition: { component: 'kube-proxy', methods: podFaultMethods },
   podLink: { component: 'kube-proxy', methods: podFaultMethods },
@@ -26,11 +26,11 @@ export const trafficCarriers: Readonly<Record<TrafficFault['kind'], TrafficFault
 };
 
 export function isTrafficFault(fault: { readonly kind: string }): fault is TrafficFault {
-  return fault.kind in trafficCarriers;
+  return fault.kind in trafficFaultHandlers;
 }
 
 export function trafficEffects(fault: TrafficFault, instanceNames: readonly string[], ends?: ResolvedSides): Effect[] {
-  const { component } = trafficCarriers[fault.kind];
+  const { component } = trafficFaultHandlers[fault.kind];
   return instanceNames
     .filter((name) => kindOf(name) === component)
     .map((instance) => ({ kind: 'traffic', at: instance, ...(ends && { ends }) }));

@@ -4,7 +4,7 @@ import { humanDuration } from './quantities.js';
 /**
  * Describes the first violation in a report of the consistency checker. Returns undefined if there is none.
  */
-export function violationOf({
+export function describeViolation({
   store,
   watch,
   services,

@@ -8,7 +8,7 @@ import { type CallerTask, parseCourseLink, startExercise } from '../src/index.js
 async function runTask(task: CallerTask) {
   const patchedPaths: string[] = [];
   const reportedResults: object[] = [];
-  const started = startExercise(
+  const startPromise = startExercise(
     {
       async *stream() {
         yield { is: 'task', id: 't1', task };
@@ -19,7 +19,7 @@ async function runTask(task: CallerTask) {
     },
     { name: 'test' },
   );
-  const failure = await started.catch((error: unknown) => error);
+  const failure = await startPromise.catch((error: unknown) => error);
   return { patchedPaths, reportedResults, failure };
 }
 

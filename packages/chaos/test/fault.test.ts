@@ -134,9 +134,9 @@ const validFaults: readonly (readonly [object, Fault, string])[] = [
 ];
 
 t.test('valid faults are parsed and described, and parsing is idempotent', async (t) => {
-  for (const [written, fault, text] of validFaults) {
-    t.strictSame(parseFault(written), fault, text);
-    t.strictSame(parseFault(parseFault(written)), fault, 'a parsed fault can be parsed again');
+  for (const [input, fault, text] of validFaults) {
+    t.strictSame(parseFault(input), fault, text);
+    t.strictSame(parseFault(parseFault(input)), fault, 'a parsed fault can be parsed again');
     t.equal(describeFault(fault), text);
   }
 });

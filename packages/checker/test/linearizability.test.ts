@@ -13,7 +13,7 @@ import {
 
 /** The return time of an operation whose response was lost. Test titles call this a lost operation. */
 const noResponse = Number.POSITIVE_INFINITY;
-function timed<O>(calledAtMs: number, returnedAtMs: number, operation: O, client = 'c'): HistoryEntry<O> {
+function historyEntry<O>(calledAtMs: number, returnedAtMs: number, operation: O, client = 'c'): HistoryEntry<O> {
   return { client, operation, calledAtMs, returnedAtMs };
 }
 const write = (value: string | undefined, key = 'k'): RegisterOperation => ({ type: 'write', key, value });
@@ -44,85 +44,85 @@ type Case<O> = readonly [string, 'linearizable' | 'violation', readonly HistoryE
 
 const registerCases: readonly Case<RegisterOperation>[] = [
   ['nothing happened', 'linearizable', []],
-  ['a read sees the write before it', 'linearizable', [timed(0, 1, write('a')), timed(2, 3, read('a'))]],
-  ['a read misses the write before it', 'violation', [timed(0, 1, write('a')), timed(2, 3, read(undefined))]],
+  ['a read sees the write before it', 'linearizable', [historyEntry(0, 1, write('a')), historyEntry(2, 3, read('a'))]],
+  ['a read misses the write before it', 'violation', [historyEntry(0, 1, write('a')), historyEntry(2, 3, read(undefined))]],
   [
     'a read during a write sees the old or the new value',
     'linearizable',
-    [timed(0, 9, write('a')), timed(1, 2, read(undefined)), timed(3, 4, read('a'))],
+    [historyEntry(0, 9, write('a')), historyEntry(1, 2, read(undefined)), historyEntry(3, 4, read('a'))],
   ],
   [
     'a read returns an older value than an earlier read',
     'violation',
-    [timed(0, 9, write('a')), timed(1, 2, read('a')), timed(3, 4, read(undefined))],
+    [historyEntry(0, 9, write('a')), historyEntry(1, 2, read('a')), historyEntry(3, 4, read(undefined))],
   ],
   [
     'a lost write took effect late',
     'linearizable',
-    [timed(0, noResponse, write('a')), timed(1, 2, read(undefined)), timed(3, 4, read('a'))],
+    [historyEntry(0, noResponse, write('a')), historyEntry(1, 2, read(undefined)), historyEntry(3, 4, read('a'))],
   ],
   [
     'a delete is ordered after a concurrent swap that finds no value',
     'linearizable',
-    [timed(0, 9, write(undefined)), timed(1, 8, swap(undefined, 'a', true)), timed(10, 11, read(undefined))],
+    [historyEntry(0, 9, write(undefined)), historyEntry(1, 8, swap(undefined, 'a', true)), historyEntry(10, 11, read(undefined))],
   ],
   [
     'a lost write never took effect',
     'linearizable',
-    [timed(0, noResponse, write('a')), timed(5, 6, read(undefined))],
+    [historyEntry(0, noResponse, write('a')), historyEntry(5, 6, read(undefined))],
   ],
   [
     'a lost write takes effect twice',
     'violation',
     [
-      timed(0, noResponse, write('a')),
-      timed(1, 2, read('a')),
-      timed(3, 4, write('b')),
-      timed(5, 6, read('b')),
-      timed(7, 8, read('a')),
+      historyEntry(0, noResponse, write('a')),
+      historyEntry(1, 2, read('a')),
+      historyEntry(3, 4, write('b')),
+      historyEntry(5, 6, read('b')),
+      historyEntry(7, 8, read('a')),
     ],
   ],
   [
     'a read before the lost write was called sees it',
     'violation',
-    [timed(0, 1, read('a')), timed(2, noResponse, write('a'))],
+    [historyEntry(0, 1, read('a')), historyEntry(2, noResponse, write('a'))],
   ],
   [
     'two swaps from the same value both succeed',
     'violation',
-    [timed(0, 1, write('a')), timed(2, 5, swap('a', 'b', true)), timed(3, 6, swap('a', 'c', true))],
+    [historyEntry(0, 1, write('a')), historyEntry(2, 5, swap('a', 'b', true)), historyEntry(3, 6, swap('a', 'c', true))],
   ],
   [
     'one of two swaps wins',
     'linearizable',
     [
-      timed(0, 1, write('a')),
-      timed(2, 5, swap('a', 'b', false)),
-      timed(3, 6, swap('a', 'c', true)),
-      timed(7, 8, read('c')),
+      historyEntry(0, 1, write('a')),
+      historyEntry(2, 5, swap('a', 'b', false)),
+      historyEntry(3, 6, swap('a', 'c', true)),
+      historyEntry(7, 8, read('c')),
     ],
   ],
   [
     'a lost swap may have won',
     'linearizable',
-    [timed(0, 1, write('a')), timed(2, noResponse, swap('a', 'b', undefined)), timed(3, 4, read('b'))],
+    [historyEntry(0, 1, write('a')), historyEntry(2, noResponse, swap('a', 'b', undefined)), historyEntry(3, 4, read('b'))],
   ],
   [
     'a refused swap reports a value that was never written',
     'violation',
-    [timed(0, 1, write('a')), timed(2, 3, refusedSwap('x', 'y'))],
+    [historyEntry(0, 1, write('a')), historyEntry(2, 3, refusedSwap('x', 'y'))],
   ],
   [
     'a lost write explains a refused swap',
     'linearizable',
-    [timed(0, noResponse, write('b')), timed(1, 2, write('a')), timed(2, 3, refusedSwap('a', 'b'))],
+    [historyEntry(0, noResponse, write('b')), historyEntry(1, 2, write('a')), historyEntry(2, 3, refusedSwap('a', 'b'))],
   ],
   [
     'a read after a delete finds no value',
     'linearizable',
-    [timed(0, 1, write('a')), timed(2, 3, write(undefined)), timed(4, 5, read(undefined))],
+    [historyEntry(0, 1, write('a')), historyEntry(2, 3, write(undefined)), historyEntry(4, 5, read(undefined))],
   ],
-  ['keys are independent', 'linearizable', [timed(0, 1, write('a', 'x')), timed(2, 3, read(undefined, 'y'))]],
+  ['keys are independent', 'linearizable', [historyEntry(0, 1, write('a', 'x')), historyEntry(2, 3, read(undefined, 'y'))]],
 ];
 for (const [name, verdict, history] of registerCases)
   t.test(`register: ${name}: ${verdict}`, async (t) => {
@@ -136,27 +136,27 @@ const setCases: readonly Case<SetOperation>[] = [
   [
     'a list has all added elements',
     'linearizable',
-    [timed(0, 1, add('b')), timed(2, 3, add('a')), timed(4, 5, list('a', 'b'))],
+    [historyEntry(0, 1, add('b')), historyEntry(2, 3, add('a')), historyEntry(4, 5, list('a', 'b'))],
   ],
   [
     'a list misses an element',
     'violation',
-    [timed(0, 1, add('a')), timed(2, 3, add('b')), timed(4, 5, list('b'))],
+    [historyEntry(0, 1, add('a')), historyEntry(2, 3, add('b')), historyEntry(4, 5, list('b'))],
   ],
   [
     'an element comes back',
     'violation',
-    [timed(0, 1, add('a')), timed(2, 3, remove('a')), timed(4, 5, list('a'))],
+    [historyEntry(0, 1, add('a')), historyEntry(2, 3, remove('a')), historyEntry(4, 5, list('a'))],
   ],
   [
     'a lost removal',
     'linearizable',
-    [timed(0, 1, add('a')), timed(2, noResponse, remove('a')), timed(4, 5, list('a')), timed(6, 7, list())],
+    [historyEntry(0, 1, add('a')), historyEntry(2, noResponse, remove('a')), historyEntry(4, 5, list('a')), historyEntry(6, 7, list())],
   ],
   [
     'two lists disagree about the order of two additions',
     'violation',
-    [timed(0, 9, add('a')), timed(0, 9, add('b')), timed(1, 2, list('a')), timed(3, 4, list('b'))],
+    [historyEntry(0, 9, add('a')), historyEntry(0, 9, add('b')), historyEntry(1, 2, list('a')), historyEntry(3, 4, list('b'))],
   ],
 ];
 for (const [name, verdict, history] of setCases)
@@ -180,14 +180,14 @@ const putBoth = (value: string) =>
       ['y', value],
     ],
   });
-const txns: readonly Case<TxnOperation>[] = [
+const txnCases: readonly Case<TxnOperation>[] = [
   [
     'both keys change at once',
     'linearizable',
     [
-      timed(0, 9, putBoth('1')),
-      timed(1, 2, txn({ found: [['x', undefined]] })),
-      timed(
+      historyEntry(0, 9, putBoth('1')),
+      historyEntry(1, 2, txn({ found: [['x', undefined]] })),
+      historyEntry(
         3,
         4,
         txn({
@@ -203,8 +203,8 @@ const txns: readonly Case<TxnOperation>[] = [
     'a read sees half of a transaction',
     'violation',
     [
-      timed(0, 9, putBoth('1')),
-      timed(
+      historyEntry(0, 9, putBoth('1')),
+      historyEntry(
         1,
         2,
         txn({
@@ -220,21 +220,21 @@ const txns: readonly Case<TxnOperation>[] = [
     'a read misses one write of a transaction after another was seen',
     'violation',
     [
-      timed(0, 9, putBoth('1')),
-      timed(1, 2, txn({ found: [['x', '1']] })),
-      timed(3, 4, txn({ found: [['y', undefined]] })),
+      historyEntry(0, 9, putBoth('1')),
+      historyEntry(1, 2, txn({ found: [['x', '1']] })),
+      historyEntry(3, 4, txn({ found: [['y', undefined]] })),
     ],
   ],
   [
     'two transactions that exclude each other both succeed',
     'violation',
     [
-      timed(0, 3, txn({ compare: [['x', undefined]], puts: [['y', '1']] })),
-      timed(1, 4, txn({ compare: [['y', undefined]], puts: [['x', '1']] })),
+      historyEntry(0, 3, txn({ compare: [['x', undefined]], puts: [['y', '1']] })),
+      historyEntry(1, 4, txn({ compare: [['y', undefined]], puts: [['x', '1']] })),
     ],
   ],
 ];
-for (const [name, verdict, history] of txns)
+for (const [name, verdict, history] of txnCases)
   t.test(`txn: ${name}: ${verdict}`, async (t) => {
     t.equal(checkLinearizable(txnModel, history).verdict, verdict);
   });
@@ -267,18 +267,18 @@ function simulateHistory(
     const key = `k${index % 3}`;
     const value = values.get(key);
     const isLost = roll >= 0.5 && index % lostEvery === 0;
-    if (roll < 0.5) return timed(calledAtMs, returnedAtMs, read(value, key), `c${client}`);
+    if (roll < 0.5) return historyEntry(calledAtMs, returnedAtMs, read(value, key), `c${client}`);
     // Half of the lost operations took effect.
     if (!isLost || roll < 0.75) values.set(key, `v${index}`);
-    return timed(calledAtMs, isLost ? noResponse : returnedAtMs, write(`v${index}`, key), `c${client}`);
+    return historyEntry(calledAtMs, isLost ? noResponse : returnedAtMs, write(`v${index}`, key), `c${client}`);
   });
 }
 
 t.test('30,000 operations of ten clients, some without a response, are checked quickly', async (t) => {
   const history = simulateHistory(30_000, 10, 50);
-  const started = performance.now();
+  const startedAtMs = performance.now();
   const result = checkLinearizable(registerModel, history);
-  t.comment(`${result.configurations} configurations, ${(performance.now() - started).toFixed(0)} ms`);
+  t.comment(`${result.configurations} configurations, ${(performance.now() - startedAtMs).toFixed(0)} ms`);
   t.equal(result.verdict, 'linearizable');
   t.equal(result.partitions, 3);
 });
@@ -291,23 +291,23 @@ t.test(
     const writeIndex = history.findIndex(
       (entry, position) => position > 15_000 && operationOf(entry).type === 'write' && entry.returnedAtMs !== noResponse,
     );
-    const staleWrite = operationOf(history[writeIndex] ?? timed(0, 0, read('')));
-    const victim = history.findIndex(
+    const staleWrite = operationOf(history[writeIndex] ?? historyEntry(0, 0, read('')));
+    const staleReadIndex = history.findIndex(
       (entry) =>
         operationOf(entry).type === 'read' &&
         operationOf(entry).key === staleWrite.key &&
         entry.calledAtMs > (history[writeIndex]?.returnedAtMs ?? 0) + 200,
     );
     const corruptedHistory = history.map((entry, index) =>
-      index === victim && staleWrite.type === 'write'
+      index === staleReadIndex && staleWrite.type === 'write'
         ? { ...entry, operation: read(staleWrite.value, staleWrite.key) }
         : entry,
     );
-    const started = performance.now();
+    const startedAtMs = performance.now();
     const counterexample = findCounterexample(registerModel, corruptedHistory);
-    t.comment(`${(performance.now() - started).toFixed(0)} ms`);
+    t.comment(`${(performance.now() - startedAtMs).toFixed(0)} ms`);
     t.ok(counterexample !== undefined && counterexample.history.length <= 3, `${counterexample?.history.length} operations are left`);
-    t.equal(counterexample?.order.stuck?.operation.type, 'read');
+    t.equal(counterexample?.order.unplaceable?.operation.type, 'read');
     t.ok(
       counterexample?.history.some(
         (entry) =>
@@ -318,8 +318,8 @@ t.test(
 );
 
 t.test('a search that reaches its limit is undecided', async (t) => {
-  const writes = Array.from({ length: 14 }, (_, index) => timed(0, 100, write(`v${index}`)));
-  const reads = [timed(200, 201, read('v1')), timed(202, 203, read('v2'))];
+  const writes = Array.from({ length: 14 }, (_, index) => historyEntry(0, 100, write(`v${index}`)));
+  const reads = [historyEntry(200, 201, read('v1')), historyEntry(202, 203, read('v2'))];
   const result = checkLinearizable(registerModel, [...writes, ...reads], { configurationsMax: 1_000 });
   t.equal(result.verdict, 'undecided');
   t.strictSame(result.undecided, ['k']);
@@ -327,11 +327,11 @@ t.test('a search that reaches its limit is undecided', async (t) => {
 
 t.test('a shrunk history is still a real violation: each read keeps the write that it saw', async (t) => {
   const history = [
-    timed(0, 1, write('a')),
-    timed(2, 3, read('a')),
-    timed(4, 5, write('b')),
-    timed(6, 7, read('b')),
-    timed(8, 9, read('a')),
+    historyEntry(0, 1, write('a')),
+    historyEntry(2, 3, read('a')),
+    historyEntry(4, 5, write('b')),
+    historyEntry(6, 7, read('b')),
+    historyEntry(8, 9, read('a')),
   ];
   const counterexample = findCounterexample(registerModel, history);
   t.strictSame(

@@ -255,9 +255,9 @@ export class KindClient<T extends KubeObject> {
       throw statusErrors.internal('a list was not understood');
     // Kubernetes names the kind and its version only in the list, not in the items.
     const { apiVersion } = propertiesOf(value);
-    const typed = items.map((item): unknown => ({ kind: this.kind.kind, apiVersion, ...item }));
+    const typedItems = items.map((item): unknown => ({ kind: this.kind.kind, apiVersion, ...item }));
     return {
-      items: typed.filter((item) => this.#hasExpectedKind(item)).map((item) => withoutNulls(this.kind, item)),
+      items: typedItems.filter((item) => this.#hasExpectedKind(item)).map((item) => withoutNulls(this.kind, item)),
       resourceVersion: String(propertiesOf(metadata).resourceVersion),
     };
   }

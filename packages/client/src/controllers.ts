@@ -113,7 +113,7 @@ export async function runControllers<Base extends ControllerDependencies>(
     stopping: signal,
   };
   const enabledControllers = controllers.filter(({ feature }) => !feature || hasFeature(dependencies.world, feature));
-  const started = enabledControllers.map((controller) => {
+  const startedControllers = enabledControllers.map((controller) => {
     const queue = new WorkQueue(dependencies.world, dependencies.queueMetrics?.observerFor(controller.name));
     const events = dependencies.events.forComponent(controller.eventSource ?? `${controller.name}-controller`);
     requestedInformers = new Map();
@@ -122,20 +122,20 @@ export async function runControllers<Base extends ControllerDependencies>(
   });
   requestedInformers = undefined;
   const stop = () => {
-    for (const { queue } of started) queue.stop();
+    for (const { queue } of startedControllers) queue.stop();
     informers.stop();
   };
   signal.addEventListener('abort', stop, { once: true });
   if (signal.aborted) stop();
-  const stopped = waitForAbort(signal);
-  await Promise.race([informers.whenSettled(), stopped]);
+  const whenStopped = waitForAbort(signal);
+  await Promise.race([informers.whenSettled(), whenStopped]);
   await Promise.all(
-    started.map(async ({ controller: { name, workers }, queue, reconcile, requiredInformers }) => {
+    startedControllers.map(async ({ controller: { name, workers }, queue, reconcile, requiredInformers }) => {
       const unsyncedInformers = requiredInformers.filter(([, informer]) => !informer.synced);
       if (unsyncedInformers.length > 0 && !signal.aborted) {
         const resources = unsyncedInformers.map(([{ resource }]) => resource);
         log.warn({ controller: name, resources }, 'this controller waits until it may list these kinds');
-        await Promise.race([Promise.all(unsyncedInformers.map(([, informer]) => informer.whenSynced())), stopped]);
+        await Promise.race([Promise.all(unsyncedInformers.map(([, informer]) => informer.whenSynced())), whenStopped]);
       }
       await runWorkers(queue, reconcile, { workers, log, name, ...tracerOption });
     }),

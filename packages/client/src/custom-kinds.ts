@@ -15,8 +15,8 @@ function servedKindsOf({ spec }: CustomResourceDefinition): KindInfo[] {
   const { group = '', scope, names, versions = [] } = spec ?? {};
   if (names === undefined) return [];
   const { kind, listKind, plural, singular, shortNames, categories } = names;
-  const served = versions.filter((version) => version.served);
-  return served
+  const servedVersions = versions.filter((version) => version.served);
+  return servedVersions
     .toSorted((a, b) => Number(b.storage) - Number(a.storage))
     .map((version) => ({
       group,

@@ -1,7 +1,7 @@
 /** Events with the same source, object and reason count as similar within this time. */
 const similarWindowMs = 600_000;
 /** Similar events are combined into one Event once they have this many different messages. */
-const similarMax = 10;
+const distinctMessagesMax = 10;
 const combinedPrefix = '(combined from similar events): ';
 /** Size limit of each cache. The least recently used record is evicted first. */
 const cacheSizeMax = 4_096;
@@ -39,7 +39,7 @@ export interface CorrelatedEvent {
  * is limited. Its only state is a limited number of records.
  */
 export class EventCorrelator {
-  readonly #similar = new LruCache<{ messages: Set<string>; atMs: number }>();
+  readonly #similarEvents = new LruCache<{ messages: Set<string>; atMs: number }>();
   readonly #eventsByKey = new LruCache<KnownEvent>();
   readonly #tokenBuckets = new LruCache<{ tokens: number; atMs: number }>();
   #prunedAtMs = 0;
@@ -60,7 +60,7 @@ export class EventCorrelator {
   /** Drops the records that no longer affect any event. */
   #prune(nowMs: number): void {
     this.#prunedAtMs = nowMs;
-    this.#similar.deleteIf(({ atMs }) => nowMs - atMs > similarWindowMs);
+    this.#similarEvents.deleteIf(({ atMs }) => nowMs - atMs > similarWindowMs);
     this.#tokenBuckets.deleteIf(({ tokens, atMs }) => tokens + (nowMs - atMs) / refillIntervalMs >= burstSize);
   }
 
@@ -69,15 +69,15 @@ export class EventCorrelator {
     nowMs: number,
   ): { message: string; key: string } {
     const groupKey = `${subject}\0${reason}`;
-    const cachedRecord = this.#similar.get(groupKey);
+    const cachedRecord = this.#similarEvents.get(groupKey);
     const record =
       cachedRecord === undefined || nowMs - cachedRecord.atMs > similarWindowMs
         ? { messages: new Set<string>(), atMs: nowMs }
         : cachedRecord;
     record.messages.add(message);
     record.atMs = nowMs;
-    this.#similar.put(groupKey, record);
-    if (record.messages.size < similarMax) return { message, key: `${groupKey}\0${fieldPath}\0${message}` };
+    this.#similarEvents.put(groupKey, record);
+    if (record.messages.size < distinctMessagesMax) return { message, key: `${groupKey}\0${fieldPath}\0${message}` };
     const [oldest] = record.messages;
     if (oldest !== undefined) record.messages.delete(oldest);
     return { message: combinedPrefix + message, key: groupKey };

@@ -38,9 +38,9 @@ export class EventRecorder {
   readonly #correlator = new EventCorrelator();
   #queue: { readonly object: KubeObject; readonly input: EventInput }[] = [];
   #lastNanos = 0n;
-  #writing = false;
+  #isWriting = false;
   #droppedCount = 0;
-  #stopped = false;
+  #isStopped = false;
 
   constructor(options: RecorderOptions) {
     this.#options = options;
@@ -54,13 +54,13 @@ export class EventRecorder {
   }
 
   record(object: KubeObject, input: EventInput): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     if (this.#queue.length >= queueMax) {
       this.#droppedCount += 1;
       return;
     }
     this.#queue.push({ object, input });
-    if (!this.#writing) void this.#drainQueue();
+    if (!this.#isWriting) void this.#drainQueue();
   }
 
   /**
@@ -77,27 +77,27 @@ export class EventRecorder {
 
   stop(): void {
     for (const child of this.#children.values()) child.stop();
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#queue = [];
   }
 
   async #drainQueue(): Promise<void> {
-    this.#writing = true;
+    this.#isWriting = true;
     for (let next = this.#queue.shift(); next !== undefined; next = this.#queue.shift()) {
       try {
-        await this.#writeOne(next.object, next.input);
+        await this.#writeEvent(next.object, next.input);
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         this.#log.debug({ reason: next.input.reason, error: error.message }, 'an Event could not be written');
       }
     }
-    this.#writing = false;
+    this.#isWriting = false;
     if (this.#droppedCount > 0)
       this.#log.warn({ dropped: this.#droppedCount }, 'too many events at once; some were dropped');
     this.#droppedCount = 0;
   }
 
-  async #writeOne(object: KubeObject, input: EventInput): Promise<void> {
+  async #writeEvent(object: KubeObject, input: EventInput): Promise<void> {
     const { namespace = 'default', uid, name } = object.metadata;
     const nowMs = this.#world.clock.nowMs();
     const identity = {

@@ -4,9 +4,9 @@ import type { Address, TlsMaterial, World } from '@kubelab/world';
 /** A call of `whenFresh` starts new health checks if the previous checks are older than this. */
 const refreshAfterMs = 500;
 /** A caller waits for the new results if the last checks are older than this. */
-const staleMs = 1_000;
+const staleAfterMs = 1_000;
 /** A component that has not responded for this long is slow. No caller waits longer for a check. */
-const slowMs = 250;
+const slowAfterMs = 250;
 /** A component that has not responded for this long is down. A busy machine can stall for seconds. */
 const downAfterMs = 5_000;
 
@@ -93,7 +93,7 @@ export class HealthChecks {
     if (ageMs > refreshAfterMs) {
       this.#checkedAtMs = nowMs;
       const checks = Promise.all([...this.#backendsByName.values()].map((backend) => backend.check(nowMs)));
-      if (ageMs > staleMs) this.#deferCallbacksUntil(checks);
+      if (ageMs > staleAfterMs) this.#deferCallbacksUntil(checks);
     }
     if (this.#waitingCallbacks === undefined) callback();
     else this.#waitingCallbacks.push(callback);
@@ -117,7 +117,7 @@ export class HealthChecks {
       for (const callback of callbacks.splice(0)) callback();
     };
     // Adds 10 ms, because a timer may fire early, and an unresponsive component must count as slow by then.
-    const timer = this.#world.timers.setTimeout(release, slowMs + 10);
+    const timer = this.#world.timers.setTimeout(release, slowAfterMs + 10);
     void checks.then(release);
   }
 }
@@ -147,6 +147,6 @@ class CheckedBackend {
 
   health(nowMs: number): Health {
     if (this.#isDown) return 'down';
-    return nowMs - (this.#runningCheck?.sinceMs ?? nowMs) >= slowMs ? 'slow' : 'well';
+    return nowMs - (this.#runningCheck?.sinceMs ?? nowMs) >= slowAfterMs ? 'slow' : 'well';
   }
 }

@@ -25,7 +25,7 @@ export { type Index, Informer, type InformerHandlers, keyOf, splitKey } from './
 export { electionTimes, LeaderElector } from './leader-election.js';
 export { describeApiMessage } from './message-label.js';
 export { renewNodeLease } from './node-lease.js';
-export { type ProcessWatch, type WatchProcess, watchableProcess } from './process-watch.js';
+export { type ProcessWatch, type WatchProcess, createWatchableProcess } from './process-watch.js';
 export { QueueMetrics } from './queue-metrics.js';
 export { type EndpointChange, endpointChanges, podSubject } from './steps.js';
 export type * from './transport.js';

@@ -97,7 +97,7 @@ export class Informer<T extends KubeObject> {
   readonly #handlers: InformerHandlers<T>[] = [];
   readonly #namespaceIndex = new ObjectIndex<T>((object) => [object.metadata.namespace ?? '']);
   readonly #indexes: ObjectIndex<T>[] = [this.#namespaceIndex];
-  readonly #stopping = new AbortController();
+  readonly #stopController = new AbortController();
   readonly #syncWaiters: (() => void)[] = [];
   readonly #settleWaiters: (() => void)[] = [];
   /**
@@ -125,7 +125,7 @@ export class Informer<T extends KubeObject> {
   }
 
   stop(): void {
-    this.#stopping.abort();
+    this.#stopController.abort();
   }
 
   whenSynced(): Promise<void> {
@@ -172,7 +172,7 @@ export class Informer<T extends KubeObject> {
   /** Lists the objects, then watches for changes. Lists again only if changes were lost (410). */
   async #run(): Promise<void> {
     const { world, log } = this.#options;
-    const { signal } = this.#stopping;
+    const { signal } = this.#stopController;
     let delayMs = retryDelayMinMs;
     let version: string | undefined;
     while (!signal.aborted) {
@@ -214,7 +214,7 @@ export class Informer<T extends KubeObject> {
 
   async #list(): Promise<string> {
     const { items, resourceVersion } = await this.#client.list(this.#options, {
-      signal: this.#stopping.signal,
+      signal: this.#stopController.signal,
     });
     const listedKeys = new Set(items.map(keyOf));
     for (const [key, object] of [...this.#objects]) if (!listedKeys.has(key)) this.#remove(object, undefined);

@@ -95,7 +95,7 @@ export interface ElectionOptions {
 export class LeaderElector {
   readonly #options: ElectionOptions;
   readonly #leases: KindClient<Lease>;
-  readonly #stopping = new AbortController();
+  readonly #stopController = new AbortController();
   readonly #observedTime: ObservedTime;
   #termController: AbortController | undefined;
   #hasLed = false;
@@ -132,34 +132,34 @@ export class LeaderElector {
 
   /** Stops leading and releases the lease, so that another instance can take over immediately. */
   async stop(): Promise<void> {
-    this.#stopping.abort();
+    this.#stopController.abort();
     this.#wakeUp.abort();
     await this.#runLoop;
   }
 
   async #run(): Promise<void> {
     const { world, log, identity } = this.#options;
-    const { signal } = this.#stopping;
-    let work: Promise<void> | undefined;
+    const { signal } = this.#stopController;
+    let leaderWork: Promise<void> | undefined;
     while (!signal.aborted) {
       this.#wakeUp = new AbortController();
-      const startedMs = world.clock.monotonicMs();
+      const startedAtMs = world.clock.monotonicMs();
       const holdsLease = await this.#tryAcquireOrRenew();
-      if (holdsLease) this.#renewedAtMs = startedMs;
+      if (holdsLease) this.#renewedAtMs = startedAtMs;
       const isPastDeadline = world.clock.monotonicMs() - this.#renewedAtMs >= electionTimes.renewDeadlineMs;
       if (holdsLease && this.#termController === undefined) {
         log.info({ lease: this.#options.name, identity }, 'started leading');
         this.#hasLed = true;
         this.#termController = new AbortController();
-        work = this.#options.lead(this.#termController.signal);
+        leaderWork = this.#options.lead(this.#termController.signal);
       } else if (this.#termController !== undefined && !holdsLease && (isPastDeadline || this.#isHeldByAnother())) {
         log.warn({ lease: this.#options.name, identity }, 'stopped leading');
         recordLeaseLost(this.#options, isPastDeadline ? electionTimes.renewDeadlineMs : undefined);
         this.#termController.abort();
-        await work;
+        await leaderWork;
         this.#termController = undefined;
       }
-      await sleepQuietly(
+      await sleepUnlessAborted(
         world,
         holdsLease ? this.#holderTimings().renewPeriodMs : this.#retryDelayMs(),
         this.#wakeUp.signal,
@@ -167,7 +167,7 @@ export class LeaderElector {
     }
     const wasLeading = this.#termController !== undefined;
     this.#termController?.abort();
-    await work;
+    await leaderWork;
     this.#termController = undefined;
     this.#watchHolder(undefined);
     if (wasLeading) await this.#release();
@@ -251,14 +251,14 @@ export class LeaderElector {
   /** Sets the request's timeout, so that a holder learns of a failed renewal by the renew deadline. */
   #callOptions(): { readonly deadlineMs: number } {
     const { renewDeadlineMs } = electionTimes;
-    const sinceMs =
+    const sinceRenewalMs =
       this.#termController === undefined ? 0 : this.#options.world.clock.monotonicMs() - this.#renewedAtMs;
-    return { deadlineMs: Math.max(1, renewDeadlineMs - sinceMs) };
+    return { deadlineMs: Math.max(1, renewDeadlineMs - sinceRenewalMs) };
   }
 
   async #getLease(): Promise<Lease | undefined> {
     try {
-      const { signal } = this.#stopping;
+      const { signal } = this.#stopController;
       // A standby may read an old state of the Lease from the apiserver's cache, which saves a request to the
       // store. If it claims the Lease because of that state, the write is refused.
       const allowsStaleRead = this.#termController === undefined && this.#isHeldByAnother();
@@ -369,7 +369,7 @@ export class LeaderElector {
   }
 }
 
-async function sleepQuietly(world: World, delayMs: number, signal: AbortSignal): Promise<void> {
+async function sleepUnlessAborted(world: World, delayMs: number, signal: AbortSignal): Promise<void> {
   try {
     await world.timers.sleep(delayMs, signal);
   } catch {

@@ -56,9 +56,9 @@ export class MemoryApi implements ApiTransport {
     const objects = this.#objectsOf(resource);
     const key = objectKey(object);
     const type = objects.has(key) ? 'MODIFIED' : 'ADDED';
-    const stored = this.#withNextRevision({ ...object, metadata: { uid: `uid-${key}`, ...object.metadata } });
-    objects.set(key, stored);
-    this.#notifyWatchers(resource, type, stored, trace);
+    const storedObject = this.#withNextRevision({ ...object, metadata: { uid: `uid-${key}`, ...object.metadata } });
+    objects.set(key, storedObject);
+    this.#notifyWatchers(resource, type, storedObject, trace);
   }
 
   remove(resource: string, key: string, trace?: string): void {

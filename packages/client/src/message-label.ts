@@ -7,7 +7,7 @@ const resourceByKind: ReadonlyMap<string, string> = new Map(
 );
 const eventPrefixPattern = /^\{"type":"(ADDED|MODIFIED|DELETED|BOOKMARK|ERROR)","object":\{/;
 /** How many bytes each attempt scans for the object's name. The second attempt covers long annotations. */
-const searchedBytes = [1_024, 32 * 1_024];
+const scanSizes = [1_024, 32 * 1_024];
 
 type Label = { readonly kind: string; readonly key: string } | undefined;
 
@@ -47,7 +47,7 @@ function computeLabel(payload: Uint8Array): Label {
   const [eventPrefix = '', type] = eventPrefixPattern.exec(bytes.toString('latin1', 0, 40)) ?? [];
   if (type === undefined) return undefined;
   let kindAndName = { kind: '', name: '' };
-  for (const size of searchedBytes)
+  for (const size of scanSizes)
     if (kindAndName.name === '' || kindAndName.kind === '')
       kindAndName = scanKindAndName(bytes.toString('utf8', eventPrefix.length, size));
   const { kind, name } = kindAndName;
@@ -60,11 +60,11 @@ function computeLabel(payload: Uint8Array): Label {
  */
 function scanKindAndName(json: string): { kind: string; name: string } {
   const kindAndName = { kind: '', name: '' };
-  const tokens = /"((?:[^"\\]|\\.)*)"?(:?)|[{}]/g;
+  const tokenPattern = /"((?:[^"\\]|\\.)*)"?(:?)|[{}]/g;
   let [depth, topLevelField, field] = [0, '', ''];
   while (depth >= 0 && (kindAndName.kind === '' || kindAndName.name === '')) {
-    const [token, text = '', colon] = tokens.exec(json) ?? [];
-    if (token === undefined || tokens.lastIndex === json.length) break;
+    const [token, text = '', colon] = tokenPattern.exec(json) ?? [];
+    if (token === undefined || tokenPattern.lastIndex === json.length) break;
     if (token === '{') depth += 1;
     else if (token === '}') depth -= 1;
     else if (colon === ':') [topLevelField, field] = [depth === 0 ? text : topLevelField, text];

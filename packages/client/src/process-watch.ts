@@ -50,7 +50,7 @@ export interface WatchableProcess {
   readonly watch: WatchProcess;
 }
 
-export function watchableProcess(
+export function createWatchableProcess(
   context: WireContext,
   { name, address, tls }: { readonly name: string; readonly address: Address; readonly tls: TlsMaterial },
 ): WatchableProcess {

@@ -20,13 +20,13 @@ export class QueueMetrics {
   readonly #retries: Counter;
   readonly #queueDuration: Histogram;
   readonly #workDuration: Histogram;
-  readonly #unfinished: Counter;
+  readonly #unfinishedWork: Counter;
   readonly #longestRunning: Counter;
   /**
    * When each key was queued, and when its processing started, by queue name and key. Times are monotonic.
    */
   readonly #queuedAtMs = new Map<string, Map<string, number>>();
-  readonly #working = new Map<string, Map<string, number>>();
+  readonly #startedAtMs = new Map<string, Map<string, number>>();
 
   constructor(world: Pick<World, 'clock'>, metrics: Metrics) {
     this.#world = world;
@@ -49,7 +49,7 @@ export class QueueMetrics {
       labelNames,
       buckets,
     );
-    this.#unfinished = metrics.gauge(
+    this.#unfinishedWork = metrics.gauge(
       'workqueue_unfinished_work_seconds',
       'Total time for which the unfinished keys have been processed.',
       labelNames,
@@ -65,9 +65,9 @@ export class QueueMetrics {
 
   observerFor(name: string): QueueObserver {
     const queuedAtMs = new Map<string, number>();
-    const working = new Map<string, number>();
+    const startedAtMs = new Map<string, number>();
     this.#queuedAtMs.set(name, queuedAtMs);
-    this.#working.set(name, working);
+    this.#startedAtMs.set(name, startedAtMs);
     const labels = { name };
     const secondsSince = (sinceMs: number) => (this.#world.clock.monotonicMs() - sinceMs) / 1000;
     this.#retries.add(labels, 0);
@@ -80,11 +80,11 @@ export class QueueMetrics {
         const sinceMs = queuedAtMs.get(key);
         queuedAtMs.delete(key);
         if (sinceMs !== undefined) this.#queueDuration.observe(labels, secondsSince(sinceMs));
-        working.set(key, this.#world.clock.monotonicMs());
+        startedAtMs.set(key, this.#world.clock.monotonicMs());
       },
       done: (key) => {
-        const sinceMs = working.get(key);
-        working.delete(key);
+        const sinceMs = startedAtMs.get(key);
+        startedAtMs.delete(key);
         if (sinceMs !== undefined) this.#workDuration.observe(labels, secondsSince(sinceMs));
       },
       retried: () => this.#retries.add(labels),
@@ -94,9 +94,9 @@ export class QueueMetrics {
   #updateGauges(): void {
     const nowMs = this.#world.clock.monotonicMs();
     for (const [name, queuedAtMs] of this.#queuedAtMs) {
-      const runningSeconds = [...(this.#working.get(name)?.values() ?? [])].map((sinceMs) => (nowMs - sinceMs) / 1000);
+      const runningSeconds = [...(this.#startedAtMs.get(name)?.values() ?? [])].map((sinceMs) => (nowMs - sinceMs) / 1000);
       this.#depth.set({ name }, queuedAtMs.size);
-      this.#unfinished.set(
+      this.#unfinishedWork.set(
         { name },
         runningSeconds.reduce((sum, time) => sum + time, 0),
       );

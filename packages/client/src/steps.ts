@@ -33,7 +33,7 @@ export function endpointChanges(
     );
   const isReady = (conditions: Endpoint['conditions']) => conditions?.ready !== false;
   const [readyBefore, readyAfter] = [podNamesWhere(oldEndpoints, isReady), podNamesWhere(newEndpoints, isReady)];
-  const staying = podNamesWhere(newEndpoints, (conditions) => conditions?.terminating !== true);
+  const nonTerminatingPods = podNamesWhere(newEndpoints, (conditions) => conditions?.terminating !== true);
   const changedPods = [
     ...[...readyBefore].filter((pod) => !readyAfter.has(pod)),
     ...[...readyAfter].filter((pod) => !readyBefore.has(pod)),
@@ -43,6 +43,6 @@ export function endpointChanges(
     service: `${namespace}/${service}`,
     pod,
     isAdded: readyAfter.has(pod),
-    isLeaving: !staying.has(pod),
+    isLeaving: !nonTerminatingPods.has(pod),
   }));
 }

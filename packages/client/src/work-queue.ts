@@ -29,10 +29,10 @@ export class WorkQueue {
   readonly #processing = new Set<string>();
   readonly #failureCounts = new Map<string, number>();
   readonly #delayedKeys = new Map<string, { readonly atMs: number; readonly timer: Timer }>();
-  readonly #traces = new Map<string, Cause>();
+  readonly #causesByKey = new Map<string, Cause>();
   #waiters: ((key: string | undefined) => void)[] = [];
   readonly #observer: QueueObserver | undefined;
-  #stopped = false;
+  #isStopped = false;
 
   constructor(world: World, observer?: QueueObserver) {
     this.#world = world;
@@ -44,7 +44,7 @@ export class WorkQueue {
   }
 
   add(key: string, trace?: Traceparent): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     if (trace !== undefined) this.#recordTrace(key, trace);
     if (this.#dirty.has(key)) return;
     this.#dirty.add(key);
@@ -54,7 +54,7 @@ export class WorkQueue {
 
   /** Adds the key after the delay. If the key is already delayed, the earlier time counts. */
   addAfter(key: string, delayMs: number, trace?: Traceparent): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     const atMs = this.#world.clock.monotonicMs() + delayMs;
     const existingDelay = this.#delayedKeys.get(key);
     if (existingDelay !== undefined && existingDelay.atMs <= atMs) return;
@@ -80,7 +80,7 @@ export class WorkQueue {
 
   /** Returns the next key, for which the caller must call done(). Undefined once the queue is stopped. */
   take(): Promise<string | undefined> {
-    if (this.#stopped) return Promise.resolve(undefined);
+    if (this.#isStopped) return Promise.resolve(undefined);
     const key = this.#readyKeys.shift();
     if (key === undefined) return new Promise((resolve) => this.#waiters.push(resolve));
     return Promise.resolve(this.#markProcessing(key));
@@ -91,16 +91,16 @@ export class WorkQueue {
    * sampled traces. An unsampled trace never replaces a sampled trace.
    */
   takeCause(key: string): Cause | undefined {
-    const cause = this.#traces.get(key);
-    if (cause !== undefined) this.#traces.delete(key);
+    const cause = this.#causesByKey.get(key);
+    if (cause !== undefined) this.#causesByKey.delete(key);
     return cause;
   }
 
   #recordTrace(key: string, trace: Traceparent): void {
-    const existingCause = this.#traces.get(key);
-    if (existingCause === undefined || !isSampled(existingCause.trace)) this.#traces.set(key, { trace, earlierTraces: noTraces });
+    const existingCause = this.#causesByKey.get(key);
+    if (existingCause === undefined || !isSampled(existingCause.trace)) this.#causesByKey.set(key, { trace, earlierTraces: noTraces });
     else if (isSampled(trace) && trace !== existingCause.trace)
-      this.#traces.set(key, { trace, earlierTraces: [...existingCause.earlierTraces.slice(1 - linkedTracesMax), existingCause.trace] });
+      this.#causesByKey.set(key, { trace, earlierTraces: [...existingCause.earlierTraces.slice(1 - linkedTracesMax), existingCause.trace] });
   }
 
   done(key: string): void {
@@ -110,7 +110,7 @@ export class WorkQueue {
   }
 
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
     for (const { timer } of this.#delayedKeys.values()) timer.cancel();
     this.#delayedKeys.clear();
     for (const waiter of this.#waiters.splice(0)) waiter(undefined);
@@ -156,12 +156,12 @@ export async function runWorkers(
   reconcile: Reconcile,
   options: WorkerOptions,
 ): Promise<void> {
-  const worker = async () => {
+  const runWorker = async () => {
     for (let key = await queue.take(); key !== undefined; key = await queue.take()) {
       await reconcileOne(queue, reconcile, key, options);
     }
   };
-  await Promise.all(Array.from({ length: options.workers }, worker));
+  await Promise.all(Array.from({ length: options.workers }, runWorker));
 }
 
 async function reconcileOne(

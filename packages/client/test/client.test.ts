@@ -16,7 +16,7 @@ function clientWithResponse(value: unknown, code = 200) {
   return { transport, client, pods: client.for(podKind) };
 }
 
-async function watch(stream: ApiStream) {
+async function collectWatchEvents(stream: ApiStream) {
   const { transport, pods } = clientWithResponse({});
   transport.onStream = () => stream;
   const events: unknown[] = [];
@@ -40,9 +40,9 @@ t.test("each verb has the method, path, query and body of Kubernetes' API", asyn
   ];
   for (const [call, methodAndPath, query, body] of cases) {
     await call();
-    const sent = transport.requests.pop();
+    const sentRequest = transport.requests.pop();
     t.strictSame(
-      [`${sent?.method} ${sent?.path}`, JSON.stringify(sent?.query), textOf(sent?.body)].map(
+      [`${sentRequest?.method} ${sentRequest?.path}`, JSON.stringify(sentRequest?.query), textOf(sentRequest?.body)].map(
         (text) => text ?? '{}',
       ),
       [methodAndPath.replace(' ', ' /api/v1/namespaces/shop/'), JSON.stringify(query), JSON.stringify(body) ?? ''],
@@ -90,16 +90,16 @@ t.test('watch events may be split anywhere, even inside a character', async (t) 
     object: { ...pod, status: { message: 'größer €' } },
   }));
   const bytes = Buffer.concat([...events.map(jsonLine), Buffer.from('\n')]);
-  t.strictSame(await watch(streamOf([bytes])), events);
-  t.strictSame(await watch(streamOf([...bytes].map((byte) => Uint8Array.of(byte)))), events);
+  t.strictSame(await collectWatchEvents(streamOf([bytes])), events);
+  t.strictSame(await collectWatchEvents(streamOf([...bytes].map((byte) => Uint8Array.of(byte)))), events);
 });
 
 t.test('a watch throws on error responses, ERROR events and malformed lines', async (t) => {
   const { status } = statusErrors.badRequest('no');
-  await t.rejects(watch(streamOf([jsonLine(status)], 400)), { code: 400 });
-  await t.rejects(watch(streamOf([jsonLine({ type: 'ERROR', object: status })])), { code: 400 });
+  await t.rejects(collectWatchEvents(streamOf([jsonLine(status)], 400)), { code: 400 });
+  await t.rejects(collectWatchEvents(streamOf([jsonLine({ type: 'ERROR', object: status })])), { code: 400 });
   for (const value of [null, 5, { type: 'ADDED' }, { object: pod }, { type: 'ERROR', object: {} }])
-    await t.rejects(watch(streamOf([jsonLine(value)])), { code: 500, message: /not understood/ });
+    await t.rejects(collectWatchEvents(streamOf([jsonLine(value)])), { code: 500, message: /not understood/ });
 });
 
 t.test("a node's Lease is created once, and then renewed", async (t) => {

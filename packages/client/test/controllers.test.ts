@@ -12,8 +12,8 @@ t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 bl
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('controller-manager');
   const warnings: unknown[] = [];
-  const silent = silentTelemetry(world, 'controller-manager', 'controller-manager-0').log;
-  const log = Object.assign(Object.create(silent), { warn: (fields: unknown) => warnings.push(fields) });
+  const silentLog = silentTelemetry(world, 'controller-manager', 'controller-manager-0').log;
+  const log = Object.assign(Object.create(silentLog), { warn: (fields: unknown) => warnings.push(fields) });
   const api = new MemoryApi();
   const errorCodeByPath: Record<string, number> = { '/api/v1/pods': 403, '/api/v1/services': 404 };
   api.injectError = (_method, path) => errorCodeByPath[path];
@@ -29,10 +29,10 @@ t.test('a 403 for a kind blocks only the controllers that watch it, and a 404 bl
   });
   const client = new Client(api);
   const events = new EventRecorder({ world, log, client, component: 'test' });
-  const stopping = new AbortController();
-  t.teardown(() => stopping.abort());
+  const abortController = new AbortController();
+  t.teardown(() => abortController.abort());
   const controllers = [podKind, serviceKind, configMapKind].map(makeController);
-  void runControllers(controllers, { world, log, client, events }, stopping.signal);
+  void runControllers(controllers, { world, log, client, events }, abortController.signal);
   await simulation.run({ untilMs: simulation.nowMs + 40_000 });
   t.strictSame(reconciledKeys, ['services', 'configmaps']);
   t.match(warnings, [
@@ -67,13 +67,13 @@ t.test('controllers share informers and wait for them to sync, and an abort stop
     },
   };
   for (const name of 'ab') putPod(name);
-  const stopping = new AbortController();
-  const controllersDone = runControllers([controller], dependencies, stopping.signal);
+  const abortController = new AbortController();
+  const controllersDone = runControllers([controller], dependencies, abortController.signal);
   await host.advanceTime(1);
   api.remove('pods', 'a');
   await host.advanceTime(1);
-  stopping.abort();
-  await host.runUntilSettled(Promise.all([controllersDone, runControllers([controller], dependencies, stopping.signal)]));
+  abortController.abort();
+  await host.runUntilSettled(Promise.all([controllersDone, runControllers([controller], dependencies, abortController.signal)]));
   api.remove('pods', 'b');
   await host.advanceTime(1);
   t.strictSame([observations, host.logMessages], [['2 pods', 'deleted'], []]);

@@ -6,32 +6,32 @@ import { EndpointSyncLimiter } from '../src/endpoint-pacer.js';
  * Simulates endpoint changes at the given times, and returns the resulting syncs. "3 at 1.0" means that the
  * first three changes are in effect after 1.0 seconds.
  */
-async function syncsOf(
+async function simulateSyncs(
   settings: Partial<World>,
   changeTimesMs: readonly number[],
-  stopMs = 9_000,
+  stopAtMs = 9_000,
 ): Promise<string[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = { ...simulation.world('proxy'), ...settings };
-  const startedMs = world.clock.monotonicMs();
+  const startedAtMs = world.clock.monotonicMs();
   const syncs: string[] = [];
-  let version = 0;
+  let changeCount = 0;
   const limiter = EndpointSyncLimiter.createIfNeeded(world, () => {
-    const capturedCount = version;
-    return () => syncs.push(`${capturedCount} at ${((world.clock.monotonicMs() - startedMs) / 1000).toFixed(1)}`);
+    const capturedCount = changeCount;
+    return () => syncs.push(`${capturedCount} at ${((world.clock.monotonicMs() - startedAtMs) / 1000).toFixed(1)}`);
   });
   const changeEndpoints = () => {
-    version += 1;
+    changeCount += 1;
     limiter?.requestSync();
   };
   for (const atMs of changeTimesMs) world.timers.setTimeout(changeEndpoints, atMs);
-  world.timers.setTimeout(() => limiter?.stop(), stopMs);
+  world.timers.setTimeout(() => limiter?.stop(), stopAtMs);
   await simulation.run({ untilMs: 10_000 });
   return syncs;
 }
 
 t.test('the first change applies immediately, and later ones after the minimum sync period', async (t) => {
-  t.strictSame(await syncsOf({ isStrict: true }, [0, 5, 900, 1_100, 5_000]), [
+  t.strictSame(await simulateSyncs({ isStrict: true }, [0, 5, 900, 1_100, 5_000]), [
     '1 at 0.0',
     '3 at 1.0',
     '4 at 2.0',
@@ -40,7 +40,7 @@ t.test('the first change applies immediately, and later ones after the minimum s
 });
 
 t.test('the endpoint delay applies to every change', async (t) => {
-  t.strictSame(await syncsOf({ isStrict: true, endpointDelayMs: 3_000 }, [0, 500]), ['1 at 3.0', '2 at 4.0']);
-  t.strictSame(await syncsOf({ endpointDelayMs: 3_000 }, [0, 500]), ['1 at 3.0', '2 at 3.5']);
-  t.strictSame(await syncsOf({ endpointDelayMs: 3_000 }, [0, 2_000], 1_000), [], 'stop() cancels syncs');
+  t.strictSame(await simulateSyncs({ isStrict: true, endpointDelayMs: 3_000 }, [0, 500]), ['1 at 3.0', '2 at 4.0']);
+  t.strictSame(await simulateSyncs({ endpointDelayMs: 3_000 }, [0, 500]), ['1 at 3.0', '2 at 3.5']);
+  t.strictSame(await simulateSyncs({ endpointDelayMs: 3_000 }, [0, 2_000], 1_000), [], 'stop() cancels syncs');
 });

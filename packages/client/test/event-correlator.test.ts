@@ -43,8 +43,8 @@ t.test(
     );
     t.strictSame(new Set(results.slice(9).map(({ record }) => record.name)).size, 1);
     t.equal(results[11]?.record.count, 3);
-    const unrelated = correlator.correlate(makeEvent('pod 0', 'db'), 12_000, generateName);
-    t.equal(unrelated.message, 'pod 0', 'events of another object are not combined');
+    const otherObjectResult = correlator.correlate(makeEvent('pod 0', 'db'), 12_000, generateName);
+    t.equal(otherObjectResult.message, 'pod 0', 'events of another object are not combined');
   },
 );
 
@@ -61,12 +61,12 @@ t.test(
   async (t) => {
     const correlator = new EventCorrelator();
     const generateName = createNameGenerator();
-    const written = (atMs: number) => !correlator.correlate(makeEvent('again'), atMs, generateName).dropped;
-    const initialBurst = Array.from({ length: 40 }, () => written(0)).filter(Boolean);
+    const isWrittenAt = (atMs: number) => !correlator.correlate(makeEvent('again'), atMs, generateName).dropped;
+    const initialBurst = Array.from({ length: 40 }, () => isWrittenAt(0)).filter(Boolean);
     t.equal(initialBurst.length, 25);
-    t.equal(written(299_000), false);
-    t.equal(written(300_000), true);
-    t.equal(written(300_001), false);
+    t.equal(isWrittenAt(299_000), false);
+    t.equal(isWrittenAt(300_000), true);
+    t.equal(isWrittenAt(300_001), false);
     t.equal(correlator.correlate(makeEvent('again', 'db'), 0, generateName).dropped, false, 'the limit is per object');
     t.equal(correlator.correlate(makeEvent('again'), 600_000, generateName).record.count, 44);
   },

@@ -11,19 +11,19 @@ import { simulatedHost } from './support.js';
 
 const encode = (value: unknown) => new TextEncoder().encode(JSON.stringify(value));
 
-/** A fake API that keeps Events in `stored`. A test clears that map to simulate their expiry. */
+/** A fake API that keeps Events in `storedEvents`. A test clears that map to simulate their expiry. */
 function fakeEventApi() {
-  const stored = new Map<string, Record<string, unknown>>();
+  const storedEvents = new Map<string, Record<string, unknown>>();
   const respond = (code: number, value: unknown) => ({ code, headers: {}, body: encode(value) });
   const transport: ApiTransport = {
     request: async ({ method, path, body }: ApiRequest) => {
       const value: Record<string, unknown> = JSON.parse(new TextDecoder().decode(body));
       if (method === 'POST') {
         const { name } = propertiesOf(value.metadata);
-        stored.set(String(name), value);
+        storedEvents.set(String(name), value);
         return respond(201, value);
       }
-      const storedEvent = stored.get(path.split('/').at(-1) ?? '');
+      const storedEvent = storedEvents.get(path.split('/').at(-1) ?? '');
       if (storedEvent === undefined)
         return respond(404, {
           kind: 'Status',
@@ -38,7 +38,7 @@ function fakeEventApi() {
     stream: () => Promise.reject(new Error('nobody watches')),
     close: () => Promise.resolve(),
   };
-  return { stored, transport };
+  return { storedEvents, transport };
 }
 
 const pod: Pod = {
@@ -51,23 +51,23 @@ t.test('similar events are combined in the API; a deleted Event is created again
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('kubelet');
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
-  const { stored, transport } = fakeEventApi();
+  const { storedEvents, transport } = fakeEventApi();
   const recorder = new EventRecorder({ world, log, client: new Client(transport), component: 'kubelet' });
   const recordFailure = (message: string) => recorder.record(pod, { type: 'Warning', reason: 'Failed', message });
   for (let index = 0; index < 12; index += 1) recordFailure(`try ${index}`);
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
-  t.equal(stored.size, 10);
-  const lastEvent = [...stored.values()].at(-1);
+  t.equal(storedEvents.size, 10);
+  const lastEvent = [...storedEvents.values()].at(-1);
   t.match(lastEvent, { message: '(combined from similar events): try 11', count: 3 });
   t.equal(lastEvent?.reportingComponent, '');
 
-  stored.clear();
+  storedEvents.clear();
   recordFailure('try 12');
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
-  t.match([...stored.values()], [{ message: '(combined from similar events): try 12', count: 4 }]);
+  t.match([...storedEvents.values()], [{ message: '(combined from similar events): try 12', count: 4 }]);
   recordFailure('try 13');
   await simulation.run({ untilMs: simulation.nowMs + 1_000 });
-  t.match([...stored.values()], [{ message: '(combined from similar events): try 13', count: 5 }]);
+  t.match([...storedEvents.values()], [{ message: '(combined from similar events): try 13', count: 5 }]);
   recorder.stop();
 });
 

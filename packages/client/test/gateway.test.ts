@@ -15,7 +15,7 @@ const trustedCa = { 'certificate-authority-data': btoa(tls.caPem) };
  * Starts a gateway in front of a fake API, and connects to it through a kubeconfig. "own" is the bearer token
  * that the gateway has issued to the program.
  */
-async function connectToGateway(t: Test, user: object = { token: 'own' }, trust: object = trustedCa) {
+async function connectToGateway(t: Test, user: object = { token: 'own' }, clusterTlsFields: object = trustedCa) {
   const host = simulatedHost();
   const api = new ScriptedTransport();
   const gateway = await serveGateway({ transport: api, tls, log: host.log, token: 'own' });
@@ -23,7 +23,7 @@ async function connectToGateway(t: Test, user: object = { token: 'own' }, trust:
   const config = {
     'current-context': 'a',
     contexts: [{ name: 'a', context: { cluster: 'a', user: 'a' } }],
-    clusters: [{ name: 'a', cluster: { server: gateway.url, ...trust } }],
+    clusters: [{ name: 'a', cluster: { server: gateway.url, ...clusterTlsFields } }],
     users: [{ name: 'a', user }],
   };
   await host.world.disk.writeFileAtomic('/config', JSON.stringify(config));
@@ -89,14 +89,14 @@ t.test('a token file is read again after a minute, and invalid content is ignore
 t.test('a 403 is logged only if the request was for a Lease', async (t) => {
   const { api, transport, logMessages } = await connectToGateway(t);
   const leasePath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/lock';
-  for (const [path, code, warnings] of [
+  for (const [path, code, warningCount] of [
     [listPodsRequest.path, 403, 0],
     [leasePath, 200, 0],
     [leasePath, 403, 1],
   ] as const) {
     api.onRequest = () => jsonResponse({}, code);
     await transport.request({ ...listPodsRequest, path });
-    t.equal(logMessages.length, warnings);
+    t.equal(logMessages.length, warningCount);
   }
 });
 
@@ -141,7 +141,7 @@ t.test('a request aborted after sending fails with 504, and an untrusted server 
   await t.resolves(forwardedRequestAborted, 'the gateway also cancels the forwarded request');
   await t.rejects(transport.request({ signal: abortController.signal, ...listPodsRequest }), /aborted/);
   t.strictSame([logMessages, api.requests.length], [[], 1]);
-  const untrusted = await connectToGateway(t, { token: 'own' }, {});
-  await t.rejects(untrusted.transport.request(listPodsRequest), { code: 503 });
-  t.match(untrusted.logMessages, [/cannot be reached/]);
+  const untrustedConnection = await connectToGateway(t, { token: 'own' }, {});
+  await t.rejects(untrustedConnection.transport.request(listPodsRequest), { code: 503 });
+  t.match(untrustedConnection.logMessages, [/cannot be reached/]);
 });

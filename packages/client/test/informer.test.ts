@@ -27,13 +27,13 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('controller-manager');
   const { log } = silentTelemetry(world, 'controller-manager', 'controller-manager-0');
-  let stored = [
+  let storedConfigMaps = [
     makeConfigMap('same', 'a', 1),
     makeConfigMap('changed', 'b', 1),
     makeConfigMap('gone', 'c', 1),
     makeConfigMap('again', 'd', 1),
   ];
-  const makeList = () => ({ kind: 'ConfigMapList', metadata: { resourceVersion: '9' }, items: stored });
+  const makeList = () => ({ kind: 'ConfigMapList', metadata: { resourceVersion: '9' }, items: storedConfigMaps });
   const transport: ApiTransport = {
     request: async () => ({ code: 200, headers: {}, body: encode(makeList()) }),
     stream: async () => expiredWatch,
@@ -50,7 +50,7 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
   informer.start();
   await simulation.run({ untilMs: simulation.nowMs + 1_000, until: () => changes.length === 4 });
   t.strictSame(changes.splice(0), ['+same/a', '+changed/b', '+gone/c', '+again/d']);
-  stored = [makeConfigMap('same', 'a', 1), makeConfigMap('changed', 'b', 5), makeConfigMap('again', 'e', 6)];
+  storedConfigMaps = [makeConfigMap('same', 'a', 1), makeConfigMap('changed', 'b', 5), makeConfigMap('again', 'e', 6)];
   await simulation.run({ untilMs: simulation.nowMs + 10_000 });
   t.strictSame(
     changes,
@@ -62,7 +62,7 @@ t.test('after an expired watch, a new list reports the missed changes', async (t
 });
 
 /** Returns the times in ms at which an informer opens watches that all fail with `errorResponse`. */
-async function watchTimes(errorResponse: Pick<ApiStream, 'code' | 'headers'>): Promise<number[]> {
+async function recordWatchTimes(errorResponse: Pick<ApiStream, 'code' | 'headers'>): Promise<number[]> {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler');
   const { log } = silentTelemetry(world, 'scheduler', 'scheduler-0');
@@ -85,9 +85,9 @@ async function watchTimes(errorResponse: Pick<ApiStream, 'code' | 'headers'>): P
 }
 
 t.test('failed watches are retried with backoff, and not before Retry-After', async (t) => {
-  const timesWithoutRetryAfter = await watchTimes({ code: 429, headers: {} });
+  const timesWithoutRetryAfter = await recordWatchTimes({ code: 429, headers: {} });
   t.ok(timesWithoutRetryAfter.length > 5 && timesWithoutRetryAfter.length < 20, `${timesWithoutRetryAfter.length} watches in 30 s`);
-  const timesWithRetryAfter = await watchTimes({ code: 429, headers: { 'retry-after': '8' } });
+  const timesWithRetryAfter = await recordWatchTimes({ code: 429, headers: { 'retry-after': '8' } });
   t.strictSame(
     timesWithRetryAfter.map((timeMs) => Math.floor(timeMs / 1000)),
     [0, 8, 16, 24],

@@ -9,7 +9,7 @@ import { MemoryApi } from '../src/memory-api.js';
  * Creates a standby elector whose process watch reports every holder's process as exited. The Lease is always
  * annotated with the address of scheduler-0.
  */
-function standby() {
+function setUpStandby() {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('scheduler-1');
   const api = new MemoryApi();
@@ -39,7 +39,7 @@ function standby() {
 }
 
 t.test('a holder whose process has exited is replaced immediately', async (t) => {
-  const { elector, renewLeaseAs, advanceTime } = standby();
+  const { elector, renewLeaseAs, advanceTime } = setUpStandby();
   renewLeaseAs('scheduler-0');
   elector.start();
   await advanceTime(100);
@@ -47,7 +47,7 @@ t.test('a holder whose process has exited is replaced immediately', async (t) =>
 });
 
 t.test('a stale address annotation does not cause an early takeover from a client-go holder', async (t) => {
-  const { elector, renewLeaseAs, advanceTime } = standby();
+  const { elector, renewLeaseAs, advanceTime } = setUpStandby();
   renewLeaseAs('host_4f2a');
   elector.start();
   for (let renewal = 0; renewal < 20; renewal += 1) {

@@ -6,7 +6,7 @@ import { waitForAbort } from '@kubelab/world';
 import t from 'tap';
 import { Client } from '../src/client.js';
 import { type ElectionOptions, LeaderElector } from '../src/leader-election.js';
-import { watchableProcess } from '../src/process-watch.js';
+import { createWatchableProcess } from '../src/process-watch.js';
 import type { ApiRequest } from '../src/transport.js';
 import { jsonResponse, ScriptedTransport, simulatedHost, textOf } from './support.js';
 
@@ -17,7 +17,7 @@ class Election {
    * The changes of leadership: "+a 0" means that elector a started leading at second 0, and "-a 16" that it
    * stopped at second 16.
    */
-  readonly terms: string[] = [];
+  readonly termChanges: string[] = [];
   /** The electors whose API requests fail with 503. */
   readonly disconnectedElectors = new Set<string>();
   lease: Lease | undefined;
@@ -37,12 +37,12 @@ class Election {
       name: 'lock',
       tracer: telemetry.tracer,
       client: new Client(transport),
-      watchable: watchableProcess(host, { name: identity, address: { host: '0.0.0.0', port: 1 }, tls }),
+      watchable: createWatchableProcess(host, { name: identity, address: { host: '0.0.0.0', port: 1 }, tls }),
       lead: async (signal) => {
-        this.terms.push(`+${identity} ${Math.floor(simulation.nowMs / 1000)}`);
+        this.termChanges.push(`+${identity} ${Math.floor(simulation.nowMs / 1000)}`);
         await waitForAbort(signal);
         await world.timers.sleep(10);
-        this.terms.push(`-${identity} ${Math.floor(simulation.nowMs / 1000)}`);
+        this.termChanges.push(`-${identity} ${Math.floor(simulation.nowMs / 1000)}`);
       },
       ...options,
     });
@@ -56,7 +56,7 @@ class Election {
     return { elector, steps, requestMethods, requests: transport.requests };
   }
 
-  store(lease: Lease): void {
+  storeLease(lease: Lease): void {
     this.#version += 1;
     this.lease = { ...lease, metadata: { ...lease.metadata, resourceVersion: String(this.#version) } };
   }
@@ -67,7 +67,7 @@ class Election {
     const lease: Lease = JSON.parse(textOf(body));
     if (lease.metadata.resourceVersion !== this.lease?.metadata.resourceVersion)
       throw apiError('Conflict', 'stale');
-    this.store(lease);
+    this.storeLease(lease);
     return jsonResponse(this.lease);
   }
 }
@@ -86,7 +86,7 @@ t.test('the holder renews without reading, and a standby reads from the cache', 
     [a.requestMethods(), b.requestMethods(), observationCount],
     ['GET POST PUT PUT PUT', 'GET cached cached cached cached', 9],
   );
-  t.strictSame([election.terms, a.elector.isLeader, b.elector.isLeader], [['+a 0'], true, false]);
+  t.strictSame([election.termChanges, a.elector.isLeader, b.elector.isLeader], [['+a 0'], true, false]);
   t.hasStrict(election.lease?.spec, {
     holderIdentity: 'a',
     leaseDurationSeconds: 15,
@@ -103,7 +103,7 @@ t.test('a holder that cannot renew stops before a standby takes over', async (t)
   await election.advanceTime(20_000);
   // Elector a last renews at 5 s, and its attempts fail every 2 s from 10 s on. Elector b sees that renewal
   // at 8 s, and takes over 15 s later.
-  t.strictSame(election.terms, ['+a 0', '-a 16', '+b 23']);
+  t.strictSame(election.termChanges, ['+a 0', '-a 16', '+b 23']);
   t.strictSame(
     a.requests.slice(3, 8).map(({ deadlineMs = 0 }) => Math.round(deadlineMs / 1000)),
     [5, 3, 1, 0, 10],
@@ -129,7 +129,7 @@ t.test('a holder leads again after an outage if nobody has taken over', async (t
   await election.advanceTime(12_000);
   election.disconnectedElectors.clear();
   await election.advanceTime(2_000);
-  t.strictSame(election.terms, ['+a 0', '-a 11', '+a 13']);
+  t.strictSame(election.termChanges, ['+a 0', '-a 11', '+a 13']);
   t.match(steps[1], { kind: 'lease.acquired', causes: [{ kind: 'lease.lost' }] });
 });
 
@@ -139,23 +139,23 @@ t.test('only the holder releases the Lease when it stops, after its work has fin
   await election.host.runUntilSettled(c.elector.stop());
   t.equal(election.lease?.spec?.holderIdentity, 'a');
   await election.host.runUntilSettled(a.elector.stop());
-  t.strictSame([election.terms, a.elector.isLeader], [['+a 0', '-a 0'], false]);
+  t.strictSame([election.termChanges, a.elector.isLeader], [['+a 0', '-a 0'], false]);
   await election.advanceTime(5_000);
-  t.equal(election.terms.at(-1), '+b 4');
+  t.equal(election.termChanges.at(-1), '+b 4');
   t.match(b.steps[0], { text: /a has released it/, wait: undefined });
   election.disconnectedElectors.add('b');
   await t.resolves(election.host.runUntilSettled(b.elector.stop()), 'stop() resolves even if the release fails');
 });
 
 t.test('a crashed holder is replaced immediately, a paused one when its Lease expires', async (t) => {
-  for (const [fault, term, text] of [
+  for (const [fault, expectedChange, text] of [
     ['crash', '+b 0', /a has ended/],
     ['pause', '+b 15', /not renewed/],
   ] as const) {
     const { election, b } = await startTwoElectors();
     election.host.simulation[fault]('a');
     await election.advanceTime(20_000);
-    t.strictSame(election.terms, ['+a 0', term]);
+    t.strictSame(election.termChanges, ['+a 0', expectedChange]);
     t.match(b.steps[0], { text });
   }
 });
@@ -164,7 +164,7 @@ t.test('a holder restores a deleted Lease, keeps an edited one, and yields to an
   const election = new Election();
   const { requestMethods, steps } = await election.startElector('a');
   const setHolder = (holderIdentity: string) =>
-    election.lease && election.store({ ...election.lease, spec: { holderIdentity } });
+    election.lease && election.storeLease({ ...election.lease, spec: { holderIdentity } });
   election.lease = undefined;
   for (const holder of ['a', 'other']) {
     await election.advanceTime(5_000);
@@ -174,7 +174,7 @@ t.test('a holder restores a deleted Lease, keeps an edited one, and yields to an
   t.equal(requestMethods(), 'GET POST PUT GET POST PUT GET PUT PUT GET');
   t.match(steps, [{ text: /another instance holds/, wait: undefined }]);
   await election.advanceTime(16_000);
-  t.strictSame(election.terms, ['+a 0', '-a 15', '+a 30'], 'a Lease without a duration lasts 15 s');
+  t.strictSame(election.termChanges, ['+a 0', '-a 15', '+a 30'], 'a Lease without a duration lasts 15 s');
 });
 
 t.test('with isUrgent, the holder takes a short Lease, and is replaced within four seconds', async (t) => {
@@ -205,5 +205,5 @@ t.test("a standby without a process watch waits until a crashed holder's Lease e
   await election.startElector('b', { watchable: undefined });
   election.host.simulation.crash('a');
   await election.advanceTime(20_000);
-  t.strictSame(election.terms, ['+a 0', '+b 15']);
+  t.strictSame(election.termChanges, ['+a 0', '+b 15']);
 });

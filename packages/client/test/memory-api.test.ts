@@ -41,10 +41,10 @@ t.test('a watch delivers the changes of one kind after a resourceVersion, until 
   const { resourceVersion } = (await namespaces.get(undefined, 'old')).metadata;
   api.put('pods', pod);
   putNamespace('old');
-  const stopping = new AbortController();
-  const nextActions = [() => putNamespace('new'), () => api.remove('namespaces', 'old'), () => stopping.abort()];
+  const abortController = new AbortController();
+  const nextActions = [() => putNamespace('new'), () => api.remove('namespaces', 'old'), () => abortController.abort()];
   const eventTypes: string[] = [];
-  for await (const { type } of namespaces.watch({ resourceVersion }, stopping.signal)) {
+  for await (const { type } of namespaces.watch({ resourceVersion }, abortController.signal)) {
     eventTypes.push(type);
     api.remove('namespaces', 'absent');
     setImmediate(() => nextActions.shift()?.());

@@ -43,7 +43,7 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     headers: { 'content-type': 'application/json' },
     body,
   });
-  const terms: AbortSignal[] = [];
+  const termSignals: AbortSignal[] = [];
   const observedLease = new ObservedLease({
     world,
     telemetry: silentTelemetry(world, 'scheduler', 'scheduler-2'),
@@ -55,7 +55,7 @@ t.test("the role follows the program's Lease requests and their responses", asyn
     lease: 'kube-scheduler',
     name: 'scheduler-2',
     address: { host: '127.0.0.1', port: 6486 },
-    lead: async (signal) => void terms.push(signal),
+    lead: async (signal) => void termSignals.push(signal),
   });
   const observeLeaseRequest = async (method: ApiRequest['method'], name: string, holderIdentity: string, code = 200) => {
     const path = `/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/${name}`;
@@ -74,7 +74,7 @@ t.test("the role follows the program's Lease requests and their responses", asyn
   await simulation.run({ untilMs: simulation.nowMs + 15_001 });
   t.equal(observedLease.role, 'standby', 'the program becomes a standby when its Lease expires');
   t.strictSame(
-    terms.map(({ aborted }) => aborted),
+    termSignals.map(({ aborted }) => aborted),
     [true, true],
   );
 });
@@ -88,30 +88,30 @@ t.test('a write continues the trace of the object that it references, for up to 
   const uid = world.random.uuid();
   const object = { apiVersion: 'v1', kind: 'Pod', metadata: { namespace: 'default', name: 'web', uid } };
   traces.recordWatchChunk('/api/v1/pods', encode({ type: 'ADDED', object }), podTrace);
-  const traceId = (method: ApiRequest['method'], path: string, body = '') =>
+  const inferTraceId = (method: ApiRequest['method'], path: string, body = '') =>
     traces.traceFor({ method, path: `/api/v1/namespaces/default/${path}`, body: Buffer.from(body) })?.slice(3, 35);
-  t.equal(traceId('POST', 'services/web'), undefined);
-  t.equal(traceId('GET', 'pods/web'), undefined);
-  t.equal(traceId('POST', 'pods/web/binding'), 'a'.repeat(32));
+  t.equal(inferTraceId('POST', 'services/web'), undefined);
+  t.equal(inferTraceId('GET', 'pods/web'), undefined);
+  t.equal(inferTraceId('POST', 'pods/web/binding'), 'a'.repeat(32));
   // The body imitates protobuf, in which a UID is plain text.
-  t.equal(traceId('POST', 'configmaps', `\x12$${uid}\x1a`), 'a'.repeat(32));
+  t.equal(inferTraceId('POST', 'configmaps', `\x12$${uid}\x1a`), 'a'.repeat(32));
   const otherTrace = `00-${'c'.repeat(32)}-${'d'.repeat(16)}-01`;
-  traceId('PUT', 'pods/web/status');
+  inferTraceId('PUT', 'pods/web/status');
   const ownerReferences = [{ uid: world.random.uuid() }];
   const statusUpdate = { ...object, metadata: { ...object.metadata, ownerReferences } };
   traces.recordWatchChunk('/api/v1/pods', encode({ type: 'MODIFIED', object: statusUpdate }), otherTrace);
   t.equal(
-    traceId('PUT', 'pods/web/status'),
+    inferTraceId('PUT', 'pods/web/status'),
     'a'.repeat(32),
     "the watch event for the program's own status write is ignored",
   );
   t.equal(
-    traceId('PUT', 'services/owner', ownerReferences[0]?.uid),
+    inferTraceId('PUT', 'services/owner', ownerReferences[0]?.uid),
     'c'.repeat(32),
     'a write to the owner continues the trace of that status event',
   );
   await Promise.all([world.timers.sleep(10_001), simulation.run({ untilMs: simulation.nowMs + 11_000 })]);
-  t.equal(traceId('POST', 'pods/web/binding'), undefined);
+  t.equal(inferTraceId('POST', 'pods/web/binding'), undefined);
 });
 
 t.test('the output and the exit of a program are reported', async (t) => {

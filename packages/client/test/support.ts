@@ -53,13 +53,13 @@ export class ScriptedTransport implements ApiTransport {
 export function simulatedHost(name = 'client', simulation = createSimulation({ seed: 1 })) {
   simulation.makeDiskInstant(name);
   const world = simulation.world(name);
-  const silent = silentTelemetry(world, 'test', name);
+  const baseTelemetry = silentTelemetry(world, 'test', name);
   const steps: Step[] = [];
   const logMessages: string[] = [];
-  silent.tracer.recordStep = (step) => void steps.push(step);
+  baseTelemetry.tracer.recordStep = (step) => void steps.push(step);
   const recorderForLevel = (level: string) => (_fields: object, message: string) =>
     void logMessages.push(`${level} ${message}`);
-  const log = { ...silent.log, warn: recorderForLevel('warn'), error: recorderForLevel('error') };
+  const log = { ...baseTelemetry.log, warn: recorderForLevel('warn'), error: recorderForLevel('error') };
   const tls = { caPem: '', certPem: '', keyPem: '', identity: { commonName: name, organizations: [] } };
   const runUntilSettled = async <T>(work: Promise<T>): Promise<T> => {
     let isSettled = false;
@@ -74,7 +74,7 @@ export function simulatedHost(name = 'client', simulation = createSimulation({ s
     simulation,
     world,
     log,
-    telemetry: { ...silent, log },
+    telemetry: { ...baseTelemetry, log },
     links: createLinks(),
     tls,
     steps,

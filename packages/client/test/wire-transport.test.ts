@@ -7,7 +7,7 @@ import { readAll, simulatedHost, textOf } from './support.js';
 
 const getRequest = { method: 'GET', path: '/api' } as const;
 const okMessage = (text: string) => ({ head: { code: 200 }, payload: Buffer.from(text) });
-const sending =
+const streamHandlerOf =
   (texts: string[], error?: WireError): StreamHandler =>
   (stream) => {
     for (const text of texts) stream.send(okMessage(text));
@@ -19,11 +19,11 @@ const sending =
  * Starts a simulated apiserver with the given handlers, and connects a transport to it. The default stream
  * handler sends "large" in two chunks.
  */
-async function connectToFakeServer(unary: UnaryHandler, stream = sending(['lar', 'ge'])) {
+async function connectToFakeServer(requestHandler: UnaryHandler, stream = streamHandlerOf(['lar', 'ge'])) {
   const host = simulatedHost();
   const { tls, simulation, runUntilSettled } = host;
   const address = { host: 'server', port: 1 };
-  const services = [{ unary: { 'api.request': unary }, stream: { 'api.stream': stream } }];
+  const services = [{ unary: { 'api.request': requestHandler }, stream: { 'api.stream': stream } }];
   await runUntilSettled(serveWire(simulatedHost('server', simulation), { address, tls, services }));
   const { transport } = await connectCluster(host, { addresses: [address], tls, kubeconfig: undefined });
   return { transport, ...host };
@@ -98,8 +98,8 @@ t.test('a stream yields its chunks, and throws an ApiError if it fails', async (
     const { transport, runUntilSettled } = await connectToFakeServer(() => okMessage(''), handler);
     return runUntilSettled(readAll(transport.stream(getRequest)));
   };
-  t.strictSame(await readStream(sending(['', 'a', 'b'])), ['a', 'b']);
+  t.strictSame(await readStream(streamHandlerOf(['', 'a', 'b'])), ['a', 'b']);
   const error = new WireError('unavailable', 'stopping');
-  for (const handler of [sending([]), sending([], error), sending(['a'], error)])
+  for (const handler of [streamHandlerOf([]), streamHandlerOf([], error), streamHandlerOf(['a'], error)])
     await t.rejects(readStream(handler), { code: 503 });
 });

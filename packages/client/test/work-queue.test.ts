@@ -43,10 +43,10 @@ function setUp() {
 
 const apiErrorWithCode = (code: number, overrides: Partial<Status> = {}) =>
   new ApiError({ apiVersion: 'v1', kind: 'Status', metadata: {}, status: 'Failure', code, ...overrides });
-const traceOf = (id: number, flags: string) =>
+const makeTraceparent = (id: number, flags: string) =>
   `00-${String(id).padStart(32, '0')}-${String(id).padStart(16, '0')}-${flags}`;
-const sampled = (id: number) => traceOf(id, '01');
-const unsampled = (id: number) => traceOf(id, '00');
+const sampledTrace = (id: number) => makeTraceparent(id, '01');
+const unsampledTrace = (id: number) => makeTraceparent(id, '00');
 
 t.test('keys are processed in order, and a key that is added twice is processed once', async (t) => {
   const { queue, advanceTime, starts, startWorkers } = setUp();
@@ -208,11 +208,11 @@ t.test('a stopped queue accepts no keys and leaves no timers', async (t) => {
 
 t.test('the cause of a key is its latest sampled trace, with up to 16 earlier ones', async (t) => {
   const { queue } = setUp();
-  for (const trace of [unsampled(1), sampled(2), sampled(3), sampled(3), unsampled(4)]) queue.add('a', trace);
-  t.strictSame(queue.takeCause('a'), { trace: sampled(3), earlierTraces: [sampled(2)] });
+  for (const trace of [unsampledTrace(1), sampledTrace(2), sampledTrace(3), sampledTrace(3), unsampledTrace(4)]) queue.add('a', trace);
+  t.strictSame(queue.takeCause('a'), { trace: sampledTrace(3), earlierTraces: [sampledTrace(2)] });
   t.equal(queue.takeCause('a'), undefined, 'a cause is returned once');
 
-  const traces = Array.from({ length: 20 }, (_, index) => sampled(index + 1));
+  const traces = Array.from({ length: 20 }, (_, index) => sampledTrace(index + 1));
   for (const trace of traces) queue.add('b', trace);
   t.strictSame(queue.takeCause('b'), { trace: traces.at(-1), earlierTraces: traces.slice(3, 19) });
 });
@@ -220,8 +220,8 @@ t.test('the cause of a key is its latest sampled trace, with up to 16 earlier on
 t.test("a reconcile's span is a child of its cause, and a retry continues the trace", async (t) => {
   const { queue, tracer, advanceTime, starts, startWorkers } = setUp();
   const spanIds: (string | undefined)[] = [];
-  queue.add('a', sampled(1));
-  queue.add('a', sampled(2));
+  queue.add('a', sampledTrace(1));
+  queue.add('a', sampledTrace(2));
   void startWorkers(async (_key, { trace }) => {
     spanIds.push(parseTraceparent(trace)?.spanId);
     if (starts.length === 1) throw apiErrorWithCode(409, { message: 'stale' });
@@ -233,8 +233,8 @@ t.test("a reconcile's span is a child of its cause, and a retry continues the tr
   t.has(failedSpan, {
     name: 'reconcile test',
     attributes: { 'k8s.object': 'a' },
-    parentSpanId: parseTraceparent(sampled(2))?.spanId,
-    links: [sampled(1)],
+    parentSpanId: parseTraceparent(sampledTrace(2))?.spanId,
+    links: [sampledTrace(1)],
     error: 'stale',
   });
   t.has(retrySpan, { parentSpanId: failedSpan?.spanId, error: '' });

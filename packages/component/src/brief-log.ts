@@ -17,7 +17,7 @@ export function createBriefLog(
   { clock, timers }: Pick<World, 'clock' | 'timers'>,
   { isReady, print }: { isReady(): boolean; print(text: string): void },
 ): { write(line: string): void } {
-  const startedMs = clock.monotonicMs();
+  const startedAtMs = clock.monotonicMs();
   const printedAtMs = new Map<string, number>();
   let wasReady = false;
   const readinessPoll = timers.setInterval(() => {
@@ -27,7 +27,7 @@ export function createBriefLog(
   return {
     write: (line) => {
       const nowMs = clock.monotonicMs();
-      const isStuck = !wasReady && nowMs - startedMs > stuckAfterMs;
+      const isStuck = !wasReady && nowMs - startedAtMs > stuckAfterMs;
       if (!line.startsWith('{"level":"error"') && !(isStuck && line.startsWith('{"level":"warn"'))) return;
       const { error, ...fields } = JSON.parse(line);
       if (nowMs - (printedAtMs.get(fields.msg) ?? Number.NEGATIVE_INFINITY) < repeatIntervalMs) return;

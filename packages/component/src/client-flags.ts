@@ -64,6 +64,6 @@ export function withKubeconfigDefaults(args: readonly string[], generateName: ()
   const isEmptyKubeconfigFlag = (argument: string, index: number) =>
     argument === '--kubeconfig=' || (argument === '--kubeconfig' && args[index + 1] === '');
   if (!hasFlag('kubeconfig') || args.some(isEmptyKubeconfigFlag)) return args;
-  const withoutPort = ['--listen=127.0.0.1:0', '--ca-file=', '--cert-file=', '--key-file='];
-  return [`--name=${generateName()}`, '--apiserver=', ...(hasFlag('cert-file') ? [] : withoutPort), ...args];
+  const noServerFlags = ['--listen=127.0.0.1:0', '--ca-file=', '--cert-file=', '--key-file='];
+  return [`--name=${generateName()}`, '--apiserver=', ...(hasFlag('cert-file') ? [] : noServerFlags), ...args];
 }

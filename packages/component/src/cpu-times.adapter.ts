@@ -23,11 +23,11 @@ export function createCpuTimesReader(): CpuTimes {
       const { user, system } = process.cpuUsage();
       return { ranMs: (user + system) / 1e3, waitedMs: 0 };
     };
-  const schedstat = createFileReader(schedstatPath);
-  const throttling = throttlingReader();
+  const readSchedstat = createFileReader(schedstatPath);
+  const readThrottling = createThrottlingReader();
   return () => {
-    const [runNanos, waited] = schedstat().split(' ');
-    return { ranMs: Number(runNanos) / 1e6, waitedMs: Number(waited) / 1e6, ...throttling() };
+    const [runNanos, waitNanos] = readSchedstat().split(' ');
+    return { ranMs: Number(runNanos) / 1e6, waitedMs: Number(waitNanos) / 1e6, ...readThrottling() };
   };
 }
 
@@ -35,15 +35,15 @@ export function createCpuTimesReader(): CpuTimes {
  * Returns a function that reads the CPU limit and throttled time from the root cgroup. A container sees its
  * own cgroup at the root of the hierarchy. The root cgroup of a host has no limit.
  */
-function throttlingReader(): () => Pick<ReturnType<CpuTimes>, 'cpuLimit' | 'throttledMs'> {
+function createThrottlingReader(): () => Pick<ReturnType<CpuTimes>, 'cpuLimit' | 'throttledMs'> {
   const layout = cgroupLayouts.find(({ stat, limit }) =>
     [stat, ...limit].every((name) => existsSync(`${cgroupRoot}/${name}`)),
   );
   if (layout === undefined) return () => ({});
-  const stat = createFileReader(`${cgroupRoot}/${layout.stat}`);
+  const readStat = createFileReader(`${cgroupRoot}/${layout.stat}`);
   const limitReaders = layout.limit.map((name) => createFileReader(`${cgroupRoot}/${name}`));
   return () => {
-    const throttledMs = Number(/^throttled_(?:usec|time) (\d+)$/m.exec(stat())?.[1] ?? 0) / layout.unitsPerMs;
+    const throttledMs = Number(/^throttled_(?:usec|time) (\d+)$/m.exec(readStat())?.[1] ?? 0) / layout.unitsPerMs;
     if (throttledMs === 0) return {};
     // Without a limit, the quota is `max` or -1.
     const [quota = 0, period = 1] = limitReaders.flatMap((read) => read().trim().split(' ')).map(Number);

@@ -33,12 +33,12 @@ export async function withDataDirectory(
 }
 
 async function lockDirectory({ disk }: World, directory: string, name: string) {
-  const take = () => disk.lock(directory, { holder: name, waitMs: lockWaitMs });
+  const acquireLock = () => disk.lock(directory, { holder: name, waitMs: lockWaitMs });
   try {
-    return await take().catch(async (error: unknown) => {
+    return await acquireLock().catch(async (error: unknown) => {
       if (!(error instanceof DiskError) || error.code !== 'notFound') throw error;
       await disk.makeDirectory(directory);
-      return take();
+      return acquireLock();
     });
   } catch (error) {
     throw error instanceof DiskError ? dataDirectoryError(directory, error) : error;

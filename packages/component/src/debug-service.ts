@@ -76,7 +76,7 @@ export function debugService(options: DebugOptions): WireService {
         head: {},
         payload: new TextEncoder().encode(options.telemetry.metrics.text()),
       }),
-      'debug.spans': (request) => toResponse(spansOf(options.telemetry, request.head)),
+      'debug.spans': (request) => toResponse(requestedSpans(options.telemetry, request.head)),
       'debug.links.list': () => toResponse(links.list()),
       'debug.links.set': (request) => {
         const { to, faults } = parseLinkRequest(request.head);
@@ -90,17 +90,17 @@ export function debugService(options: DebugOptions): WireService {
       },
       'debug.faults': () => toResponse(currentFaults(options)),
       'debug.disk.set': (request) => {
-        worldFaultsOf(options).disk = parseDiskRequest(request.head);
+        requireWorldFaults(options).disk = parseDiskRequest(request.head);
         return toResponse({});
       },
       'debug.dns.set': (request) => {
         if (options.component !== 'dns')
           throw new WireError('unimplemented', `${options.name} is not a DNS server`);
-        worldFaultsOf(options).dns = parseDnsRequest(request.head);
+        requireWorldFaults(options).dns = parseDnsRequest(request.head);
         return toResponse({});
       },
       'debug.clock.set': (request) => {
-        worldFaultsOf(options).skewMs = parseSkewRequest(request.head);
+        requireWorldFaults(options).skewMs = parseSkewRequest(request.head);
         return toResponse({});
       },
     },
@@ -108,7 +108,7 @@ export function debugService(options: DebugOptions): WireService {
       [journalMethod]: journalStream(world, options.telemetry.journal),
       'debug.messages': messagesStream(options),
       'debug.spans.follow': (stream, { head }) =>
-        streamFeed(world, stream, spansFeed(options, sinceOf(head)), wantsFollow(head)),
+        streamFeed(world, stream, spansFeed(options, parseSinceMs(head)), wantsFollow(head)),
     },
   };
 }
@@ -116,10 +116,10 @@ export function debugService(options: DebugOptions): WireService {
 function messagesStream({ world, telemetry: { messages } }: DebugOptions): StreamHandler {
   return async (stream, { head }) => {
     if (!isRecord(head) || head.asLog !== true)
-      return streamFeed(world, stream, messagesFeed(messages, sinceOf(head), head), wantsFollow(head));
+      return streamFeed(world, stream, messagesFeed(messages, parseSinceMs(head), head), wantsFollow(head));
     const log = messageLog(messages, typeof head.kind === 'string' ? head.kind : '');
     stream.send({ head: {}, payload: new TextEncoder().encode(JSON.stringify(log)) });
-    await stream.writable();
+    await stream.waitUntilWritable();
   };
 }
 
@@ -132,13 +132,13 @@ function spansFeed({ telemetry: { tracer } }: DebugOptions, sinceMs: number): Fe
 }
 
 /** Returns the spans of one trace. All spans together would not fit into one response header. */
-function spansOf({ tracer }: Telemetry, head: unknown): readonly SpanRecord[] {
+function requestedSpans({ tracer }: Telemetry, head: unknown): readonly SpanRecord[] {
   if (!isRecord(head) || typeof head.traceId !== 'string')
     throw new WireError('invalidArgument', 'expected { traceId: 32 hexadecimal digits }');
   return tracer.spans(head.traceId).slice(-spansMax);
 }
 
-function sinceOf(head: unknown): number {
+function parseSinceMs(head: unknown): number {
   return isRecord(head) && typeof head.since === 'number' ? head.since : 0;
 }
 
@@ -148,7 +148,7 @@ function currentFaults({ links, worldFaults }: DebugOptions): ComponentFaults {
   return { links: links.list(), ...optionalFaults, skewMs };
 }
 
-function worldFaultsOf({ worldFaults, name }: DebugOptions): WorldFaults {
+function requireWorldFaults({ worldFaults, name }: DebugOptions): WorldFaults {
   if (worldFaults !== undefined) return worldFaults;
   throw new WireError('unimplemented', `${name} runs in a World whose disk and clock cannot be made to fail`);
 }

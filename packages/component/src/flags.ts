@@ -81,15 +81,15 @@ export function parseFlags<S extends Readonly<Record<string, FlagSpec>>>(
 }
 
 /**
- * Copies the values in `updated` to the flags that can change at run time. Returns the names of the flags
+ * Copies the values in `updatedFlags` to the flags that can change at run time. Returns the names of the flags
  * that changed.
  */
 export function updateFlags<S extends Readonly<Record<string, FlagSpec>>>(
   flags: Flags<S>,
-  updated: Flags<S>,
+  updatedFlags: Flags<S>,
 ): string[] {
   return Object.entries(flags).flatMap(([name, value]) => {
-    const updatedValue: unknown = updated[name];
+    const updatedValue: unknown = updatedFlags[name];
     if (!(value instanceof LiveValue && updatedValue instanceof LiveValue)) return [];
     const previousValue: unknown = value.current;
     value.set(updatedValue.current);

@@ -28,25 +28,25 @@ export const wantsFollow = (head: unknown): boolean => propertiesOf(head).follow
  */
 export async function streamFeed<T>(
   world: World,
-  stream: Pick<WireStream, 'signal' | 'send' | 'writable'>,
+  stream: Pick<WireStream, 'signal' | 'send' | 'waitUntilWritable'>,
   feed: Feed<T>,
   shouldFollow = true,
 ): Promise<void> {
   let pendingRecords: T[] = [...feed.recentRecords];
-  const stop = feed.subscribe((record) => {
+  const unsubscribe = feed.subscribe((record) => {
     if (shouldFollow && pendingRecords.length < pendingMax) pendingRecords.push(record);
   });
   try {
     while (!stream.signal.aborted) {
       const batch = pendingRecords.splice(0, batchSizeMax).flatMap((record) => feed.serialize(record) ?? []);
       if (batch.length > 0) stream.send({ head: batch, payload: noBytes });
-      await stream.writable();
+      await stream.waitUntilWritable();
       if (pendingRecords.length === 0) feed.onDrained?.();
       if (!shouldFollow && pendingRecords.length === 0) return;
       await world.timers.sleep(batchIntervalMs);
     }
   } finally {
     pendingRecords = [];
-    stop();
+    unsubscribe();
   }
 }

@@ -16,7 +16,7 @@ const updateIntervalMs = 5_000;
  * A shorter interval until the component is first ready, because the startup of other components depends on
  * it.
  */
-const startingEveryMs = 100;
+const startupIntervalMs = 100;
 
 export interface HealthFiles {
   /** Call this when the component stops while its process continues. */
@@ -38,7 +38,7 @@ export function maintainHealthFiles({ directory, name, running, log }: HealthOpt
   const updateFiles = () => {
     const isReady = running.ready();
     wasReady ||= isReady;
-    timer = setTimeout(updateFiles, wasReady ? updateIntervalMs : startingEveryMs).unref();
+    timer = setTimeout(updateFiles, wasReady ? updateIntervalMs : startupIntervalMs).unref();
     try {
       writeFileSync(paths.running, '');
       if (isReady) writeFileSync(paths.ready, '');

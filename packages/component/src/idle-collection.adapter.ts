@@ -27,7 +27,7 @@ const checksWhileGrowing = 4;
  */
 const checksWhileStable = 16;
 /** Only heaps up to this size are shrunk: small heaps gain the most, and large ones take too long. */
-const shrunkHeapMax = 48 * 2 ** 20;
+const shrinkableHeapBytesMax = 48 * 2 ** 20;
 
 /**
  * V8 lets a heap grow to several times its live objects, and collects only when a process allocates memory. A
@@ -41,7 +41,7 @@ export function collectGarbageWhenIdle(
   const collect = async () => {
     telemetry.tracer.pack(packRecords);
     telemetry.messages.pack(packRecords);
-    const isHeapLarge = () => process.memoryUsage().heapUsed > shrunkHeapMax;
+    const isHeapLarge = () => process.memoryUsage().heapUsed > shrinkableHeapBytesMax;
     if (isHeapLarge()) collectGarbage('major');
     // A second collection releases the memory pages that the first collection has emptied.
     if (isHeapLarge() || !process.features.inspector) collectGarbage('major');

@@ -18,5 +18,5 @@ export * from './node-fault-service.js';
 export { PackedBytes } from './packed-bytes.js';
 export { type ComponentDefinition, commonFlags, runComponent } from './run.adapter.js';
 export { expiredFile, holdPortOffset } from './self-control.adapter.js';
-export { TableWatch } from './table-watch.js';
+export { NftablesWatch } from './table-watch.js';
 export { sampleUsage } from './usage-samples.js';

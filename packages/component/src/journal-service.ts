@@ -30,27 +30,27 @@ const encoder = new TextEncoder();
 
 export function journalStream({ timers }: World, journal: Journal): StreamHandler {
   return async (stream, { head }) => {
-    const sent = new Map(lanes.map((lane) => [lane, storedUpTo(head, lane, journal.run)]));
-    const waits = new Map<number, Timer>();
+    const lastSentByLane = new Map(lanes.map((lane) => [lane, lastStoredLine(head, lane, journal.run)]));
+    const timersByDelay = new Map<number, Timer>();
     let isBlocked = false;
-    const send = () => {
-      for (const timer of waits.values()) timer.cancel();
-      waits.clear();
-      if (isBlocked || sendAll(stream, journal, sent)) return;
+    const sendPending = () => {
+      for (const timer of timersByDelay.values()) timer.cancel();
+      timersByDelay.clear();
+      if (isBlocked || sendAll(stream, journal, lastSentByLane)) return;
       isBlocked = true;
-      void stream.writable().then(() => {
+      void stream.waitUntilWritable().then(() => {
         isBlocked = false;
-        if (!stream.signal.aborted) send();
+        if (!stream.signal.aborted) sendPending();
       });
     };
-    const stop = journal.follow((event) => {
+    const unsubscribe = journal.follow((event) => {
       const delayMs = event === 'steps' ? stepDelayMs : defaultDelayMs;
-      if (event === 'flush') send();
-      else if (!isBlocked && !waits.has(delayMs)) waits.set(delayMs, timers.setTimeout(send, delayMs));
+      if (event === 'flush') sendPending();
+      else if (!isBlocked && !timersByDelay.has(delayMs)) timersByDelay.set(delayMs, timers.setTimeout(sendPending, delayMs));
     });
     try {
       stream.send({ head: { run: journal.run }, payload: new Uint8Array(0) });
-      send();
+      sendPending();
       for await (const message of stream) {
         const lane = lanes.find((candidate) => candidate === propertiesOf(message.head).lane);
         const last = propertiesOf(message.head).last;
@@ -59,29 +59,29 @@ export function journalStream({ timers }: World, journal: Journal): StreamHandle
         journal.acknowledge(lane, last);
       }
     } finally {
-      stop();
-      for (const timer of waits.values()) timer.cancel();
+      unsubscribe();
+      for (const timer of timersByDelay.values()) timer.cancel();
     }
   };
 }
 
 /** Sends all unsent journal lines. Returns false if backpressure stopped the sending early. */
-function sendAll(stream: WireStream, journal: Journal, sent: Map<Lane, number>): boolean {
+function sendAll(stream: WireStream, journal: Journal, lastSentByLane: Map<Lane, number>): boolean {
   for (const lane of lanes) {
     for (;;) {
       if (stream.queuedBytes > 0) return false;
-      const batch = journal.read(lane, sent.get(lane) ?? 0, batchBytesMax);
+      const batch = journal.read(lane, lastSentByLane.get(lane) ?? 0, batchBytesMax);
       if (batch === undefined) break;
       const { lines, ...batchInfo } = batch;
       const head: JournalHead = { lane, count: lines.length, ...batchInfo };
       if (!stream.send({ head, payload: encoder.encode(`${lines.join('\n')}\n`) })) return true;
-      sent.set(lane, batch.last);
+      lastSentByLane.set(lane, batch.last);
     }
   }
   return true;
 }
 
-function storedUpTo(head: unknown, lane: Lane, run: number): number {
+function lastStoredLine(head: unknown, lane: Lane, run: number): number {
   const cursor = valueAt(head, 'cursors', lane);
   const { last } = propertiesOf(cursor);
   return propertiesOf(cursor).run === run && typeof last === 'number' ? last : 0;

@@ -33,24 +33,24 @@ export async function withLifecycleSteps(
   const causes = [inferredCause('component.restarted'), inferredCause('command.mended'), failureCause];
   tracer.recordStep({ kind: 'component.started', subject, text: 'starts', causes });
   const component = await start();
-  const startedMs = tracer.nowMs();
-  let timer: Timer | undefined;
+  const startedAtMs = tracer.nowMs();
+  let readinessTimer: Timer | undefined;
   const pollReadiness = () => {
-    const pauseMs = Math.min(readyCheckMaxMs, readyCheckMs + (tracer.nowMs() - startedMs) / 20);
-    if (!component.ready()) timer = timers.setTimeout(pollReadiness, pauseMs);
+    const pauseMs = Math.min(readyCheckMaxMs, readyCheckMs + (tracer.nowMs() - startedAtMs) / 20);
+    if (!component.ready()) readinessTimer = timers.setTimeout(pollReadiness, pauseMs);
     else {
       const causes = [{ kind: 'component.started', subject } as const];
       tracer.recordStep({ kind: 'component.ready', subject, text: 'is ready', causes });
     }
   };
   pollReadiness();
-  const stalls = watchProcessStalls(world, telemetry, cpuTimes);
+  const stallWatch = watchProcessStalls(world, telemetry, cpuTimes);
   let isStopping = false;
   return {
     ...component,
     stop: async () => {
-      timer?.cancel();
-      stalls.cancel();
+      readinessTimer?.cancel();
+      stallWatch.cancel();
       const causes: StepCause[] = [
         inferredCause('command.given'),
         { ...inferredCause('fault.injected'), subject: `process/${instance}` },

@@ -45,21 +45,21 @@ export function messagesFeed(
   sinceMs: number,
   head: unknown,
 ): Feed<CapturedRecord> {
-  const senders = isRecord(head) && Array.isArray(head.contentsOf) ? new Set(head.contentsOf) : undefined;
+  const followedComponents = isRecord(head) && Array.isArray(head.contentsOf) ? new Set(head.contentsOf) : undefined;
   const contentBudget = new ContentBudget();
   return {
     recentRecords: messages.recent().filter((record) => record.timeMs > sinceMs && isClusterTraffic(record)),
     subscribe: (listener) => {
       const onMessage: MessageListener = (record, readContent) => {
         if (!isClusterTraffic(record)) return;
-        const includesContent = senders !== undefined && (record.direction === 'send' || !senders.has(record.from));
+        const includesContent = followedComponents !== undefined && (record.direction === 'send' || !followedComponents.has(record.from));
         listener(includesContent ? { content: contentBudget.capture(record, readContent), ...record } : record);
       };
-      const stop = messages.follow(onMessage, { wantsContents: senders !== undefined });
+      const unsubscribe = messages.follow(onMessage, { wantsContents: followedComponents !== undefined });
       messages.watchers.add(listener);
       return () => {
         messages.watchers.delete(listener);
-        stop();
+        unsubscribe();
       };
     },
     serialize: (record) => Object.fromEntries(Object.entries(record).filter(([, value]) => value !== undefined)),

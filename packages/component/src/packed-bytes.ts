@@ -15,7 +15,7 @@ export class PackedBytes {
    */
   readonly #packedData: string;
   readonly #unpackedLength: number;
-  #unpacked: WeakRef<Buffer> | undefined;
+  #unpackedCache: WeakRef<Buffer> | undefined;
 
   constructor(bytes: Uint8Array | string) {
     this.#unpackedLength = Buffer.byteLength(bytes);
@@ -31,13 +31,13 @@ export class PackedBytes {
    * modify it.
    */
   unpack(): Buffer {
-    const cachedBytes = this.#unpacked?.deref();
+    const cachedBytes = this.#unpackedCache?.deref();
     if (cachedBytes !== undefined) return cachedBytes;
     // If the chunk is larger than the output, zlib needs only one buffer. Its usual small chunks would
     // fragment malloc's heap.
     const chunkSize = this.#unpackedLength + chunkBytesMin;
     const bytes = inflateRawSync(Buffer.from(this.#packedData, 'latin1'), { chunkSize });
-    this.#unpacked = new WeakRef(bytes);
+    this.#unpackedCache = new WeakRef(bytes);
     return bytes;
   }
 }

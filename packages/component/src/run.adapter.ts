@@ -128,7 +128,7 @@ export async function runComponent<S extends Readonly<Record<string, FlagSpec>>>
     const componentArgs = [...impliedArgs, ...selectArgs(args, specs, definition.flags)];
     const knownFlags = [...Object.keys(definition.flags), 'kubernetes-version'];
     const readFileFlags = () => (peersPath === '' ? undefined : readPeersFile(peersPath, knownFlags));
-    const readVersion = () => versionOf(readFileFlags()?.['kubernetes-version'] ?? commonValues['kubernetes-version']);
+    const readVersion = () => requireVersion(readFileFlags()?.['kubernetes-version'] ?? commonValues['kubernetes-version']);
     const readFlags = () => parseFlags(definition.flags, componentArgs, readFileFlags());
     await startAndServe(definition, commonValues, readFlags, readVersion);
   } catch (error) {
@@ -145,7 +145,7 @@ function readLogLevel(text: string): LogLevel {
   return level;
 }
 
-function versionOf(text: string): KubernetesVersion {
+function requireVersion(text: string): KubernetesVersion {
   const version = parseVersion(text);
   if (version === undefined)
     throw new FlagError(`--kubernetes-version must be ${versionRange}, not '${text}'`);
@@ -168,27 +168,27 @@ function selectArgs(
   allSpecs: Readonly<Record<string, FlagSpec>>,
   selectedSpecs: Readonly<Record<string, FlagSpec>>,
 ): string[] {
-  const selected: string[] = [];
+  const selectedArgs: string[] = [];
   for (let index = 0; index < args.length; index += 1) {
     const argument = args[index] ?? '';
     const [flag = '', inlineValue] = argument.split(/=(.*)/s, 2);
     const name = flag.replace(/^--/, '');
     const spec = allSpecs[name];
     if (!flag.startsWith('--') || spec === undefined) throw new FlagError(`unknown argument '${argument}'`);
-    const takesNext = inlineValue === undefined && spec.kind !== 'boolean';
-    const parts = takesNext ? [argument, args[index + 1] ?? ''] : [argument];
-    if (takesNext && args[index + 1] === undefined) throw new FlagError(`--${name} needs a value`);
-    if (name in selectedSpecs) selected.push(...parts);
-    if (takesNext) index += 1;
+    const takesNextArg = inlineValue === undefined && spec.kind !== 'boolean';
+    const parts = takesNextArg ? [argument, args[index + 1] ?? ''] : [argument];
+    if (takesNextArg && args[index + 1] === undefined) throw new FlagError(`--${name} needs a value`);
+    if (name in selectedSpecs) selectedArgs.push(...parts);
+    if (takesNextArg) index += 1;
   }
-  return selected;
+  return selectedArgs;
 }
 
 /**
  * Returns the log destination to use without --log-file. Undefined selects the default, which is JSON lines
  * on standard output.
  */
-function standardOutput(world: World, isReady: () => boolean) {
+function stdoutLogDestination(world: World, isReady: () => boolean) {
   const { isTTY = false } = process.stdout;
   const format = process.env.KUBELAB_LOG_FORMAT || (isTTY ? 'text' : 'json');
   const print = (text: string) => void process.stdout.write(`${text}\n`);
@@ -220,7 +220,7 @@ async function startAndServe<S extends Readonly<Record<string, FlagSpec>>>(
     keepsJournal: true,
     logBytesMax: commonValues['log-file-max-size'] * 2 ** 20,
     samplingRatio: commonValues['tracing-sampling-rate-per-million'] / 1e6,
-    destination: logPath === undefined ? standardOutput(world, readiness.ready) : undefined,
+    destination: logPath === undefined ? stdoutLogDestination(world, readiness.ready) : undefined,
   });
   process.on('uncaughtException', (error) => logAndExit(telemetry, 'uncaught exception', error));
   process.on('unhandledRejection', (error) => logAndExit(telemetry, 'unhandled rejection', error));
@@ -371,10 +371,10 @@ function stopOnSignals(
   component: RunningComponent,
   exporter: { stop(): Promise<void> } | undefined,
 ): void {
-  let stopping = false;
+  let isStopping = false;
   const stop = async (signal: NodeJS.Signals) => {
-    if (stopping) return;
-    stopping = true;
+    if (isStopping) return;
+    isStopping = true;
     telemetry.log.info({ signal }, 'stopping');
     setTimeout(() => process.exit(1), component.stopGraceMs ?? stopGraceMs).unref();
     await component.stop();

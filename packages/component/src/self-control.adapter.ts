@@ -89,7 +89,7 @@ async function performAction(
       return;
     case 'pause':
       requireInitProcess(options.name, 'SIGSTOP');
-      await (wholeNode ? pauseWithPods(options) : startHelper(options));
+      await (wholeNode ? pauseWithPods(options) : startPauseHelper(options));
       return;
     default:
       action satisfies never;
@@ -106,7 +106,7 @@ async function performAction(
  */
 async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<void> {
   const component = options.getComponent();
-  const serialize = createSerialQueue();
+  const runSerially = createSerialQueue();
   let isPaused = false;
   const applyAction = async (action: unknown, withPods: boolean): Promise<void> => {
     if (action === 'freezePods' || action === 'resumePods')
@@ -129,12 +129,12 @@ async function stop(options: SelfControlOptions, wholeNode: boolean): Promise<vo
       'debug.process': async ({ head }) => {
         const request = propertiesOf(head);
         if (request.action === (isPaused ? 'resume' : 'start')) exitSoon(options);
-        else await serialize(() => applyAction(request.action, request.wholeNode === true));
+        else await runSerially(() => applyAction(request.action, request.wholeNode === true));
         return { head: {}, payload: noBytes };
       },
     },
   });
-  void serialize(() =>
+  void runSerially(() =>
     options.context.world.timers.sleep(responseWaitMs).then(() => stopComponent(options, wholeNode)),
   );
 }
@@ -149,7 +149,7 @@ async function pauseWithPods(options: SelfControlOptions): Promise<void> {
       );
   try {
     await component?.setPodsPaused?.(true);
-    await startHelper(options);
+    await startPauseHelper(options);
   } catch (error) {
     await resumePods();
     throw error;
@@ -268,7 +268,7 @@ async function stopComponent(options: SelfControlOptions, wholeNode = false): Pr
  * Starts the pause helper (sleep-main.ts), and resolves when it listens. Once the RPC response has been sent,
  * the helper's stdin is closed, which makes the helper send SIGSTOP to this process.
  */
-function startHelper(options: SelfControlOptions): Promise<void> {
+function startPauseHelper(options: SelfControlOptions): Promise<void> {
   const { host, port } = holdAddress(options);
   const { name, tlsFiles } = options;
   const helperPath = fileURLToPath(new URL('./sleep-main.js', import.meta.url));

@@ -47,19 +47,19 @@ await serveWire(
 process.stdout.write('listening\n');
 process.stdout.on('error', () => undefined);
 // The target process closes the helper's stdin once it has responded to the pause request.
-process.stdin.on('end', () => signal('SIGSTOP')).resume();
+process.stdin.on('end', () => signalTarget('SIGSTOP')).resume();
 setTimeout(resumeAndExit, pauseMsMax);
-setInterval(() => signal(0), livenessPollMs);
+setInterval(() => signalTarget(0), livenessPollMs);
 process.on('SIGTERM', resumeAndExit);
 process.on('SIGINT', resumeAndExit);
 
 function resumeAndExit(): void {
-  signal('SIGCONT');
+  signalTarget('SIGCONT');
   process.exit(0);
 }
 
 /** Signals the target process and its child. The helper exits if the target no longer exists. */
-function signal(signalName: NodeJS.Signals | 0): void {
+function signalTarget(signalName: NodeJS.Signals | 0): void {
   if (!trySignal(flags.pid, signalName)) process.exit(0);
   // Ignore a child that has exited, because the helper must still resume the target later.
   if (flags['program-pid'] > 0) trySignal(flags['program-pid'], signalName);

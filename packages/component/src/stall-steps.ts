@@ -5,12 +5,12 @@ import type { Timer, World } from '@kubelab/world';
  * Shorter tick intervals for components that block clients, so that their stalls are timed more precisely.
  * Other components tick less often, because each tick wakes the process.
  */
-const ticksMs: Readonly<Record<string, number>> = { apiserver: 500, 'etcd-raft': 1_000 };
+const tickMsByComponent: Readonly<Record<string, number>> = { apiserver: 500, 'etcd-raft': 1_000 };
 const tickDefaultMs = 2_000;
 /** A timer tick that is delayed by more than this indicates a stall. */
 const stallThresholdMs = 400;
 /** Without a stall, a shortage of CPU time is recorded at most this often. */
-const shortageEveryMs = 10_000;
+const shortageReportIntervalMs = 10_000;
 
 /** How long the main thread has run so far, and how long it has waited for a free CPU. */
 export type CpuTimes = () => {
@@ -31,10 +31,10 @@ export function watchProcessStalls(
   cpuTimes: CpuTimes = () => ({ ranMs: 0, waitedMs: 0 }),
 ): { cancel(): void } {
   const subject = `component/${instance}` as const;
-  const tickMs = ticksMs[component] ?? tickDefaultMs;
+  const tickMs = tickMsByComponent[component] ?? tickDefaultMs;
   const takeSample = () => ({ atMs: clock.monotonicMs(), ...cpuTimes() });
   let previousSample = takeSample();
-  let shortageAtMs = Number.NEGATIVE_INFINITY;
+  let shortageReportedAtMs = Number.NEGATIVE_INFINITY;
   let reportedLimit: number | undefined;
   let timer: Timer;
   const tick = () => {
@@ -56,16 +56,16 @@ export function watchProcessStalls(
       return;
     }
     const shouldReport =
-      cpuLimit !== reportedLimit || elapsedMs - tickMs > stallThresholdMs || sample.atMs - shortageAtMs > shortageEveryMs;
+      cpuLimit !== reportedLimit || elapsedMs - tickMs > stallThresholdMs || sample.atMs - shortageReportedAtMs > shortageReportIntervalMs;
     if (waitedMs < Math.max(stallThresholdMs, elapsedMs / 2) || !shouldReport) return;
-    shortageAtMs = sample.atMs;
+    shortageReportedAtMs = sample.atMs;
     reportedLimit = cpuLimit;
-    const share = `${(Math.min(waitedMs, elapsedMs) / 1_000).toFixed(1)} of ${(elapsedMs / 1_000).toFixed(1)} s`;
+    const waitText = `${(Math.min(waitedMs, elapsedMs) / 1_000).toFixed(1)} of ${(elapsedMs / 1_000).toFixed(1)} s`;
     const reason =
       cpuLimit === undefined
         ? 'the machine is short of CPU time'
         : `its container is limited to ${cpuLimit} CPUs`;
-    const text = `waits ${share} for a CPU: ${reason}`;
+    const text = `waits ${waitText} for a CPU: ${reason}`;
     tracer.recordStep({ kind: 'machine.overloaded', subject, text, timeMs: earliestMs, untilMs, cpuLimit });
   };
   timer = timers.setTimeout(tick, tickMs);

@@ -2,7 +2,7 @@ import type { Logger } from '@kubelab/telemetry';
 import type { ChildProcess, Timer, World } from '@kubelab/world';
 
 /** Delays the check, because a program that replaces its own table removes it for a moment. */
-const settleMs = 100;
+const checkDelayMs = 100;
 /** Time for `nft monitor` to start listening. One check afterwards finds tables that were removed earlier. */
 const monitorStartupMs = 1_000;
 /** `nft monitor` is started again at most once in this time. */
@@ -18,7 +18,7 @@ const monitorScript = `{ nft monitor tables >&3; kill -9 0; } &
 read -r _
 kill -9 0`;
 
-export interface TableWatchOptions {
+export interface NftablesWatchOptions {
   readonly world: World;
   readonly log: Logger;
 }
@@ -28,21 +28,21 @@ export interface TableWatchOptions {
  * do. `nft monitor` receives the removals over netlink, so no polling is needed. It runs only while at least
  * one table is watched.
  */
-export class TableWatch {
-  readonly #options: TableWatchOptions;
+export class NftablesWatch {
+  readonly #options: NftablesWatchOptions;
   /** The tables that must exist, each with the callback for its loss. */
   readonly #tables = new Map<string, () => void>();
   #monitor: Promise<ChildProcess | undefined> | undefined;
-  #timer: Timer | undefined;
-  #stopped = false;
+  #checkTimer: Timer | undefined;
+  #isStopped = false;
 
-  constructor(options: TableWatchOptions) {
+  constructor(options: NftablesWatchOptions) {
     this.#options = options;
   }
 
   /** Watches an existing table, and calls `onLost` if another program removes it. */
   watch(table: string, onLost: () => void): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     this.#tables.set(table, onLost);
     this.#monitor ??= this.#startMonitor();
   }
@@ -54,8 +54,8 @@ export class TableWatch {
   }
 
   stop(): void {
-    this.#stopped = true;
-    this.#timer?.cancel();
+    this.#isStopped = true;
+    this.#checkTimer?.cancel();
     void this.#stopMonitor();
   }
 
@@ -68,7 +68,7 @@ export class TableWatch {
   async #startMonitor(): Promise<ChildProcess | undefined> {
     const { world, log } = this.#options;
     try {
-      const started = await world.processes.spawn({
+      const monitorProcess = await world.processes.spawn({
         command: 'sh',
         args: ['-c', monitorScript],
         env,
@@ -76,13 +76,13 @@ export class TableWatch {
         detached: true,
         lifeline: true,
         notice: () => {
-          this.#checkSoon(settleMs);
+          this.#checkSoon(checkDelayMs);
           return false;
         },
       });
-      void started.exited.then(() => this.#restartAfterExit(started));
+      void monitorProcess.exited.then(() => this.#restartAfterExit(monitorProcess));
       this.#checkSoon(monitorStartupMs);
-      return started;
+      return monitorProcess;
     } catch (error) {
       log.warn({ error }, 'removed nftables rules are noticed only at the next change');
       return undefined;
@@ -98,9 +98,9 @@ export class TableWatch {
   }
 
   #checkSoon(waitMs: number): void {
-    if (this.#stopped) return;
-    this.#timer ??= this.#options.world.timers.setTimeout(() => {
-      this.#timer = undefined;
+    if (this.#isStopped) return;
+    this.#checkTimer ??= this.#options.world.timers.setTimeout(() => {
+      this.#checkTimer = undefined;
       void this.#checkTables();
     }, waitMs);
   }

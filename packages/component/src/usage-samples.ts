@@ -1,4 +1,4 @@
-import { scheduleSampling, sampleOf, type UsageValues } from '@kubelab/history/usage';
+import { scheduleSampling, buildSample, type UsageValues } from '@kubelab/history/usage';
 import type { Distribution, MetricValues, Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 
@@ -6,7 +6,7 @@ import type { World } from '@kubelab/world';
 const windowMinMs = 1_000;
 
 /** Reads the cumulative counters and histograms. A sample reports their change since the previous sample. */
-function totalsOf(metrics: MetricValues) {
+function readTotals(metrics: MetricValues) {
   return {
     counters: {
       cpu: metrics.sum('process_cpu_seconds_total'),
@@ -25,7 +25,7 @@ function totalsOf(metrics: MetricValues) {
   };
 }
 
-type Totals = ReturnType<typeof totalsOf>;
+type Totals = ReturnType<typeof readTotals>;
 
 /**
  * Every 10 s, samples the component's main metrics (CPU, memory, rates and latencies) into its journal, which
@@ -33,12 +33,12 @@ type Totals = ReturnType<typeof totalsOf>;
  */
 export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { cancel(): void } {
   const { metrics, journal, instance: name } = telemetry;
-  let previous = { atMs: clock.monotonicMs(), totals: totalsOf(metrics.read()) };
+  let previous = { atMs: clock.monotonicMs(), totals: readTotals(metrics.read()) };
   return scheduleSampling({ timers, nowMs: () => clock.nowMs() }, (timeMs) => {
     const atMs = clock.monotonicMs();
     if (atMs - previous.atMs < windowMinMs) return;
     const metricValues = metrics.read();
-    const totals = totalsOf(metricValues);
+    const totals = readTotals(metricValues);
     const values: UsageValues = {
       memory: metricValues.sum('process_resident_memory_bytes'),
       queued: metricValues.sum('workqueue_depth'),
@@ -47,7 +47,7 @@ export function sampleUsage({ clock, timers }: World, telemetry: Telemetry): { c
       ...ratesAndLatencies(previous.totals, totals, (atMs - previous.atMs) / 1_000),
     };
     previous = { atMs, totals };
-    journal.add('usage', JSON.stringify(sampleOf({ scope: 'components', timeMs }, [{ name, values }])));
+    journal.add('usage', JSON.stringify(buildSample({ scope: 'components', timeMs }, [{ name, values }])));
   });
 }
 
@@ -82,11 +82,11 @@ function latencyBetween(previous: Distribution | undefined, current: Distributio
   const mean = (current.sum - (previous?.sum ?? 0)) / count;
   let rank = count * 0.99;
   let lowerBound = 0;
-  for (const [bucket, upper] of current.bounds.entries()) {
+  for (const [bucket, upperBound] of current.bounds.entries()) {
     const bucketCount = (current.counts[bucket] ?? 0) - (previous?.counts[bucket] ?? 0);
-    if (bucketCount >= rank) return { mean, p99: lowerBound + ((upper - lowerBound) * rank) / bucketCount };
+    if (bucketCount >= rank) return { mean, p99: lowerBound + ((upperBound - lowerBound) * rank) / bucketCount };
     rank -= bucketCount;
-    lowerBound = upper;
+    lowerBound = upperBound;
   }
   return { mean, p99: Math.max(lowerBound, mean) };
 }

@@ -79,9 +79,9 @@ t.test('a second connection resumes the TLS session', async (t) => {
 t.test('a failed connection attempt has the error code timeout, aborted, tls or refused', async (t) => {
   const tls = await loadCredentials('scheduler-0');
   const acceptedSockets: Socket[] = [];
-  const unresponsive = createServer((socket) => void acceptedSockets.push(socket)).listen(0, '127.0.0.1');
-  await once(unresponsive, 'listening');
-  const port = (unresponsive.address() as AddressInfo).port;
+  const unresponsiveServer = createServer((socket) => void acceptedSockets.push(socket)).listen(0, '127.0.0.1');
+  await once(unresponsiveServer, 'listening');
+  const port = (unresponsiveServer.address() as AddressInfo).port;
   const tryConnect = (signal?: AbortSignal, material = tls) =>
     world.network.connect({
       address: { host: '127.0.0.1', port },
@@ -96,12 +96,12 @@ t.test('a failed connection attempt has the error code timeout, aborted, tls or 
   const pendingAttempt = tryConnect(controller.signal);
   controller.abort();
   await t.rejects(pendingAttempt, { code: 'aborted' });
-  const nextConnection = once(unresponsive, 'connection');
+  const nextConnection = once(unresponsiveServer, 'connection');
   await t.rejects(tryConnect(undefined, { ...tls, keyPem: 'damaged' }), { code: 'tls' });
   const [abandonedSocket]: Socket[] = await nextConnection;
   if (abandonedSocket !== undefined) await once(abandonedSocket.resume(), 'close');
   for (const socket of acceptedSockets) socket.destroy();
-  unresponsive.close();
-  await once(unresponsive, 'close');
+  unresponsiveServer.close();
+  await once(unresponsiveServer, 'close');
   await t.rejects(tryConnect(), { code: 'refused' });
 });

@@ -5,10 +5,10 @@ import { type Feed, streamFeed } from '../src/follow.js';
 
 t.test('without follow, a feed sends all existing records and then unsubscribes', async (t) => {
   const sentBatches: unknown[] = [];
-  const stream: Pick<WireStream, 'signal' | 'send' | 'writable'> = {
+  const stream: Pick<WireStream, 'signal' | 'send' | 'waitUntilWritable'> = {
     signal: new AbortController().signal,
     send: ({ head }) => sentBatches.push(head) > 0,
-    writable: async () => undefined,
+    waitUntilWritable: async () => undefined,
   };
   const recentRecords = Array.from({ length: 4_500 }, (_, index) => index);
   let listenerCount = 0;

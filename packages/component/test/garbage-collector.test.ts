@@ -10,7 +10,7 @@ function unusedOldSpaceBytes(): number {
 }
 
 t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cache", async (t) => {
-  const tag = cachedDataVersionTag();
+  const codeCacheTag = cachedDataVersionTag();
   const objects: unknown[] = Array.from({ length: 600_000 }, (_, index) => ({ at: index }));
   collectGarbage('major');
   // Free every fourth object to fragment the heap. V8 does not compact pages whose objects are mostly alive.
@@ -19,14 +19,14 @@ t.test("shrinkHeap compacts a fragmented heap without invalidating V8's code cac
   collectGarbage('major');
   const unusedBefore = unusedOldSpaceBytes();
   // This timer keeps the process alive while the garbage collection is pending.
-  const timer = setInterval(() => undefined, 1_000);
-  await shrinkHeap().finally(() => clearInterval(timer));
-  const young = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
+  const keepAliveTimer = setInterval(() => undefined, 1_000);
+  await shrinkHeap().finally(() => clearInterval(keepAliveTimer));
+  const newSpace = getHeapSpaceStatistics().find((space) => space.space_name === 'new_space');
   t.ok(
-    young !== undefined && young.physical_space_size < 4 * 2 ** 20,
+    newSpace !== undefined && newSpace.physical_space_size < 4 * 2 ** 20,
     "the young generation's memory is released",
   );
   const unusedAfter = unusedOldSpaceBytes();
   t.ok(unusedAfter < unusedBefore / 2, `from ${unusedBefore} to ${unusedAfter} bytes, among ${objects.length} objects`);
-  t.equal(cachedDataVersionTag(), tag);
+  t.equal(cachedDataVersionTag(), codeCacheTag);
 });

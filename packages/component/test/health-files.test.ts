@@ -53,13 +53,13 @@ t.test('the liveness check detects a component that hangs', async (t) => {
   const readyFile = join(directory, 'tiny-0.ready');
   writeFileSync(readyFile, '');
   t.match(await runHealthCheck(directory), { code: 0 }, 'the first check reports at once');
-  const watching = runHealthCheck(directory);
+  const blockingCheck = runHealthCheck(directory);
   const heartbeatTimer = setInterval(() => writeFileSync(readyFile, ''), 100);
   await world.timers.sleep(2_500);
   // The check must still be running, because the file keeps being updated.
-  t.equal(await Promise.race([watching, 'it watches']), 'it watches');
+  t.equal(await Promise.race([blockingCheck, 'it watches']), 'it watches');
   clearInterval(heartbeatTimer);
-  t.match(await watching, { code: 1, stdout: 'tiny-0 has stopped responding' });
+  t.match(await blockingCheck, { code: 1, stdout: 'tiny-0 has stopped responding' });
   t.notOk(existsSync(readyFile), 'the stale status file is removed');
   writeFileSync(readyFile, '');
   t.match(await runHealthCheck(directory), { code: 0 }, 'the component has recovered');

@@ -15,7 +15,7 @@ const machineScript = fileURLToPath(new URL('../../../../deploy/compose/machine.
 const identity = { commonName: 'node-1', organizations: [] };
 const noop = () => undefined;
 /** A connection that receives no packets, as after Docker has removed the machine's interface. */
-const unresponsive: Connection = {
+const unresponsiveConnection: Connection = {
   peer: identity,
   remote: '',
   bufferedBytes: 0,
@@ -27,7 +27,7 @@ const unresponsive: Connection = {
 t.test("a machine's exit cuts its connections and refuses new ones, until it starts again", async (t) => {
   const folder = t.testdir();
   const listen = () => Promise.reject(new Error('nobody listens in this test'));
-  const network = withMachineWatch({ listen, connect: async () => unresponsive }, `${folder}/alive`);
+  const network = withMachineWatch({ listen, connect: async () => unresponsiveConnection }, `${folder}/alive`);
   const tls = { caPem: '', certPem: '', keyPem: '', identity };
   const connect = (host: string) =>
     network.connect({ address: { host, port: 1 }, tls, messageBytesMax: 1, timeoutMs: 1 });
@@ -48,5 +48,5 @@ t.test("a machine's exit cuts its connections and refuses new ones, until it sta
     await t.rejects(connect(host), { code: 'refused', machine: 'machine-1' });
     rmSync(lockPath);
   }
-  for (const unwatchedHost of ['apiserver-0', '192.0.2.102', '..']) t.equal(await connect(unwatchedHost), unresponsive);
+  for (const unwatchedHost of ['apiserver-0', '192.0.2.102', '..']) t.equal(await connect(unwatchedHost), unresponsiveConnection);
 });

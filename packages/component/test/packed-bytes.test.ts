@@ -16,7 +16,7 @@ t.test('a tracer that compresses its spans still returns exactly the latest 8,19
   const endedSpans: string[] = [];
   tracer.onEnd((span) => endedSpans.push(JSON.stringify(span)));
   for (const count of [3_000, 10, 3_000, 3_000, 3_000, 9_000, 200]) {
-    const trace = tracer.sampledRoot();
+    const trace = tracer.newSampledContext();
     for (let index = 0; index < count; index += 1) tracer.start(`wörk ${index}`, 'internal', trace)?.end();
     tracer.pack(packRecords);
     t.ok(JSON.stringify(tracer.spans()) === `[${endedSpans.slice(-8_192)}]`, `after ${count} more`);

@@ -13,7 +13,7 @@ import { debugService } from '../src/index.js';
 const world = createRealWorld({ host: 'scheduler-0' });
 const directory = mkdtempSync(join(tmpdir(), 'kubelab-pages-'));
 t.teardown(() => rmSync(directory, { recursive: true, force: true }));
-const tlsOf = (certName: string) =>
+const loadTlsFor = (certName: string) =>
   loadTls(world, {
     caFile: join(directory, 'ca.crt'),
     certFile: join(directory, `${certName}.crt`),
@@ -30,8 +30,8 @@ interface HttpResult {
  * certificate; undefined means none.
  */
 async function httpsGet(port: number, path: string, certName: string | undefined): Promise<HttpResult> {
-  const { caPem } = await tlsOf('scheduler-0');
-  const material = certName === undefined ? undefined : await tlsOf(certName);
+  const { caPem } = await loadTlsFor('scheduler-0');
+  const material = certName === undefined ? undefined : await loadTlsFor(certName);
   const clientCertificate = material === undefined ? {} : { cert: material.certPem, key: material.keyPem };
   return new Promise((resolve, reject) => {
     const httpRequest = request(
@@ -72,7 +72,7 @@ t.test('any component may read health; only monitoring and operators may read me
   });
   const server = await serveWire(
     { world, telemetry, links: createLinks() },
-    { address: { host: '127.0.0.1', port: 0 }, tls: await tlsOf('scheduler-0'), services: [debug] },
+    { address: { host: '127.0.0.1', port: 0 }, tls: await loadTlsFor('scheduler-0'), services: [debug] },
   );
   t.teardown(() => server.close(0));
   const { port } = server.address;

@@ -20,7 +20,7 @@ const directory = mkdtempSync(join(tmpdir(), 'kubelab-self-'));
 const world = createRealWorld({ host: 'test' });
 const context = { world, telemetry: silentTelemetry(world, 'test', 'test'), links: createLinks() };
 const pkiPath = (name: string, extension: string) => join(directory, 'pki', `${name}.${extension}`);
-const tlsOf = (name: string) =>
+const loadTlsFor = (name: string) =>
   loadTls(world, {
     caFile: pkiPath('ca', 'crt'),
     certFile: pkiPath(name, 'crt'),
@@ -58,7 +58,7 @@ async function findFreePort(): Promise<number> {
 }
 
 /** Returns the arguments that start the component. */
-function tinyArguments(): string[] {
+function componentArgs(): string[] {
   const entryPath = fileURLToPath(new URL('./tiny-main.js', import.meta.url));
   const flags = {
     name: 'tiny-0',
@@ -74,7 +74,7 @@ function tinyArguments(): string[] {
 
 /** Starts the component, like a container engine would. */
 async function startComponent(): Promise<number> {
-  child = spawn(process.execPath, tinyArguments(), { stdio: ['ignore', 'inherit', 'inherit'] });
+  child = spawn(process.execPath, componentArgs(), { stdio: ['ignore', 'inherit', 'inherit'] });
   await waitUntil(async () => (await sendRequest(port, 'debug.status')).ready === true);
   return child.pid ?? 0;
 }
@@ -85,7 +85,7 @@ async function sendRequest(
   head: object = {},
   options: { name?: string; deadlineMs?: number } = {},
 ): Promise<Record<string, unknown>> {
-  const tls = await tlsOf(options.name ?? adminName);
+  const tls = await loadTlsFor(options.name ?? adminName);
   const client = dialWire(context, {
     addresses: [{ host: '127.0.0.1', port: targetPort }],
     tls,
@@ -248,7 +248,7 @@ t.test('with --exit-with-parent a component exits when the process that started 
     require('node:child_process').spawn(process.execPath, command, options);
     setInterval(() => {}, 1_000);`;
   for (const stdinMode of ['pipe', 'ignore']) {
-    const parent = spawn(process.execPath, ['-e', script, stdinMode, ...tinyArguments(), '--exit-with-parent'], {
+    const parent = spawn(process.execPath, ['-e', script, stdinMode, ...componentArgs(), '--exit-with-parent'], {
       stdio: 'ignore',
     });
     await waitUntil(async () => (await tryGetStatus(port)) !== undefined);

@@ -1,7 +1,7 @@
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld, type World } from '@kubelab/world';
 import t from 'tap';
-import { TableWatch } from '../src/table-watch.js';
+import { NftablesWatch } from '../src/table-watch.js';
 
 t.test('an nftables table created while nft lists the tables is not reported as removed', async (t) => {
   const realWorld = createRealWorld({ host: 'component-test' });
@@ -21,7 +21,7 @@ t.test('an nftables table created while nft lists the tables is not reported as 
       },
     },
   };
-  const watch = new TableWatch({ world, log: silentTelemetry(realWorld, 'kube-proxy', 'test').log });
+  const watch = new NftablesWatch({ world, log: silentTelemetry(realWorld, 'kube-proxy', 'test').log });
   t.teardown(() => watch.stop());
   watchTable('ip kept');
   watchTable('ip gone');

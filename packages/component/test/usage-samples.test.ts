@@ -18,12 +18,12 @@ t.test('sampleUsage records request rates and latencies in the journal every ten
   const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
   await advanceTime(10_000 - (world.clock.nowMs() % 10_000));
   requestCounter.add({ code: '200' }, 1_000);
-  const sampling = sampleUsage(world, telemetry);
+  const sampler = sampleUsage(world, telemetry);
   for (const code of ['200', '404', '429', '503']) requestCounter.add({ code }, 5);
   for (let count = 0; count < 98; count += 1) durationHistogram.observe({ verb: 'GET' }, 0.05);
   for (const verb of ['GET', 'PUT']) durationHistogram.observe({ verb }, 0.55);
   await advanceTime(25_000);
-  sampling.cancel();
+  sampler.cancel();
   const samples = (journal.read('usage', 0, 1e6)?.lines ?? []).map((line): UsageSample => JSON.parse(line));
   // `figures` names the metrics. Their values begin in the fourth column of a row.
   const values = samples.map(({ figures, rows: [row = []] }) =>

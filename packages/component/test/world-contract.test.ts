@@ -13,16 +13,16 @@ import t, { type Test } from 'tap';
 const host = '127.0.0.1';
 const realWorld = createRealWorld({ host });
 const directory = t.testdir();
-const subject = (name: string) => ({ name, commonName: name, organizations: ['tests'], hosts: [host] });
-await ensurePki(realWorld, directory, [subject('server'), subject('client')]);
-const tlsOf = (name: string) =>
+const certificateRequest = (name: string) => ({ name, commonName: name, organizations: ['tests'], hosts: [host] });
+await ensurePki(realWorld, directory, [certificateRequest('server'), certificateRequest('client')]);
+const loadTlsFor = (name: string) =>
   loadTls(realWorld, {
     caFile: `${directory}/ca.crt`,
     certFile: `${directory}/${name}.crt`,
     keyFile: `${directory}/${name}.key`,
   });
-const serverOptions = { tls: await tlsOf('server'), messageBytesMax: 100 };
-const clientOptions = { tls: await tlsOf('client'), messageBytesMax: 50, timeoutMs: 30_000 };
+const serverOptions = { tls: await loadTlsFor('server'), messageBytesMax: 100 };
+const clientOptions = { tls: await loadTlsFor('client'), messageBytesMax: 50, timeoutMs: 30_000 };
 
 const toBuffers = (...texts: string[]) => texts.map((text) => Buffer.from(text));
 const textOf = (data: Uint8Array) => Buffer.from(data).toString();
@@ -68,8 +68,8 @@ async function connectPair(t: Test, world: World, port = 0) {
   await waitUntil(world, () => acceptedConnections.length > 0);
   const [server] = acceptedConnections;
   if (server === undefined) throw new Error('expected an accepted connection');
-  const untilClosed = () => waitUntil(world, () => client.closeEvents.length > 0 && server.closeEvents.length > 0);
-  return { listener, client, server, untilClosed };
+  const waitUntilClosed = () => waitUntil(world, () => client.closeEvents.length > 0 && server.closeEvents.length > 0);
+  return { listener, client, server, waitUntilClosed };
 }
 
 testInEachWorld('messages arrive whole and in order, from a known peer', async (t, world) => {
@@ -87,33 +87,33 @@ testInEachWorld('messages arrive whole and in order, from a known peer', async (
 testInEachWorld('a close follows the last message, and each side hears of it once', async (t, world) => {
   // Several rounds, because the simulated delays are random.
   for (let round = 0; round < 5; round += 1) {
-    const { client, server, untilClosed } = await connectPair(t, world);
+    const { client, server, waitUntilClosed } = await connectPair(t, world);
     client.connection.send(toBuffers('last'));
     client.connection.close(1000, 'done');
     client.connection.close(1000, 'again');
     client.connection.send(toBuffers('late'));
-    await untilClosed();
+    await waitUntilClosed();
     t.strictSame([server.messages, server.closeEvents, client.closeEvents], [['last'], ['1000 done'], ['1000 done']]);
   }
 });
 
 testInEachWorld("a message above the receiver's limit closes the connection", async (t, world) => {
-  for (const [sender, to, limit] of [
+  for (const [sender, receiver, limit] of [
     ['client', 'server', 100],
     ['server', 'client', 50],
   ] as const) {
     const pair = await connectPair(t, world);
     pair[sender].connection.send(toBuffers('x'.repeat(limit)));
-    await waitUntil(world, () => pair[to].messages.length > 0);
+    await waitUntil(world, () => pair[receiver].messages.length > 0);
     pair[sender].connection.send(toBuffers('x'.repeat(limit), 'y'));
-    await pair.untilClosed();
-    t.equal(pair[to].messages.length, 1);
+    await pair.waitUntilClosed();
+    t.equal(pair[receiver].messages.length, 1);
     t.match(pair[sender].closeEvents, [/^1009 /]);
   }
 });
 
 testInEachWorld('closing a listener ends its own connections and frees its address', async (t, world) => {
-  const { listener, untilClosed } = await connectPair(t, world);
+  const { listener, waitUntilClosed } = await connectPair(t, world);
   const otherPair = await connectPair(t, world);
   const { address } = listener;
   await t.rejects(connectPair(t, world, address.port), { code: 'addressInUse' });
@@ -121,7 +121,7 @@ testInEachWorld('closing a listener ends its own connections and frees its addre
     code: 'aborted',
   });
   await listener.close();
-  await untilClosed();
+  await waitUntilClosed();
   await t.rejects(world.network.connect({ ...clientOptions, address }), { code: 'refused' });
   await connectPair(t, world, address.port);
   t.strictSame(otherPair.client.closeEvents, []);
@@ -176,7 +176,7 @@ testInEachWorld(
 
 testInEachWorld('timers run until they are cancelled, and a sleep until it is aborted', async (t, world) => {
   const { timers, clock } = world;
-  const startedMs = clock.monotonicMs();
+  const startedAtMs = clock.monotonicMs();
   timers.setTimeout(() => t.fail('a cancelled timeout ran'), 1).cancel();
   timers.setImmediate(() => t.fail('a cancelled immediate ran')).cancel();
   let ticks = 0;
@@ -185,9 +185,9 @@ testInEachWorld('timers run until they are cancelled, and a sleep until it is ab
     if (ticks === 3) interval.cancel();
   }, 2);
   await waitUntil(world, () => ticks >= 3);
-  const stopping = new AbortController();
-  timers.setTimeout(() => stopping.abort(new Error('enough')), 20);
-  await t.rejects(timers.sleep(30_000, stopping.signal), { message: 'enough' });
+  const abortController = new AbortController();
+  timers.setTimeout(() => abortController.abort(new Error('enough')), 20);
+  await t.rejects(timers.sleep(30_000, abortController.signal), { message: 'enough' });
   t.equal(ticks, 3);
-  t.ok(clock.monotonicMs() - startedMs >= 20);
+  t.ok(clock.monotonicMs() - startedAtMs >= 20);
 });

@@ -9,12 +9,12 @@ const reorderWindowMs = 15_000;
  * restored from a backup.
  */
 export function sortChanges<T extends Pick<Change, 'timeMs' | 'revision'>>(changes: readonly T[]): T[] {
-  const sorted: T[] = [];
+  const sortedChanges: T[] = [];
   for (const change of changes.toSorted((a, b) => a.timeMs - b.timeMs)) {
-    const predecessorIndex = sorted.findLastIndex(
+    const predecessorIndex = sortedChanges.findLastIndex(
       ({ revision, timeMs }) => revision <= change.revision || change.timeMs - timeMs > reorderWindowMs,
     );
-    sorted.splice(predecessorIndex + 1, 0, change);
+    sortedChanges.splice(predecessorIndex + 1, 0, change);
   }
-  return sorted;
+  return sortedChanges;
 }

@@ -30,11 +30,11 @@ export function exitStepsOf({ steps }: Incident, instance: string): IncidentStep
 
 /** The steps that follow a component's exit. Each is absent until it has happened. */
 export interface Handover {
-  readonly victim: string;
+  readonly exitedInstance: string;
   /** The time of the command that killed the component, or of its exit if there was no command. */
   readonly fromMs: number;
   /** The step in which a successor took over. The step's `instance` is that successor. */
-  readonly succession: IncidentStep | undefined;
+  readonly takeoverStep: IncidentStep | undefined;
   /** The step in which the component became ready again. */
   readonly readyStep: IncidentStep | undefined;
 }
@@ -43,14 +43,14 @@ export interface Handover {
  * Finds the handover after one step from `exitStepsOf`. A component can exit several times in an incident.
  */
 export function findHandover({ steps }: Incident, exitStep: IncidentStep): Handover {
-  const victim = componentOf(exitStep.subject) ?? exitStep.instance;
+  const exitedInstance = componentOf(exitStep.subject) ?? exitStep.instance;
   const commandStep = causesOf(exitStep, stepsByNumber(steps)).find(({ kind }) => kind === 'command.given');
   const fromMs = (commandStep ?? exitStep).timeMs;
   const laterSteps = steps.filter(({ timeMs }) => timeMs >= fromMs);
   return {
-    victim,
+    exitedInstance,
     fromMs,
-    succession: laterSteps.find((step) => isTakeoverStep(step) && componentKindOf(step.instance) === componentKindOf(victim)),
+    takeoverStep: laterSteps.find((step) => isTakeoverStep(step) && componentKindOf(step.instance) === componentKindOf(exitedInstance)),
     readyStep: laterSteps.find(({ kind, subject }) => kind === 'component.ready' && subject === exitStep.subject),
   };
 }
@@ -60,7 +60,7 @@ export function isTakeoverStep({ kind }: IncidentStep): boolean {
 }
 
 /** Returns `etcd-raft-1 leads after 0.09 s` or `scheduler-0 is active after 2.1 s`. */
-export function successionText({ instance, kind, timeMs }: IncidentStep, fromMs: number): string {
+export function takeoverText({ instance, kind, timeMs }: IncidentStep, fromMs: number): string {
   return `${instance} ${kind === 'raft.elected' ? 'leads' : 'is active'} after ${formatSeconds(timeMs - fromMs)}`;
 }
 

@@ -1,6 +1,6 @@
 import { missingStepsTexts, outcomeText, spanText } from './incident-words.js';
 import type { Incident } from './incidents.js';
-import { timelineRows, waitedMs } from './timeline.js';
+import { timelineRows, totalTimerWaitMs } from './timeline.js';
 
 export interface SummarySection {
   readonly heading: 'Impact' | 'Cause' | 'Recovery' | 'Next step' | 'Caveats';
@@ -26,12 +26,12 @@ export function summaryOf(incident: Incident): SummarySection[] {
  * symptom (`app.failing`), so the cause is taken from the earlier steps.
  */
 function causeTexts({ effect, steps }: Incident): string[] {
-  const symptom = steps.find(({ kind }) => kind === 'app.failing');
-  const stepsBeforeSymptom = steps.filter(({ number }) => number < (symptom?.number ?? 0));
+  const symptomStep = steps.find(({ kind }) => kind === 'app.failing');
+  const stepsBeforeSymptom = steps.filter(({ number }) => number < (symptomStep?.number ?? 0));
   const changeStep = stepsBeforeSymptom.find(({ kind }) => kind === 'app.changed');
   const findingStep = stepsBeforeSymptom.find(({ kind }) => kind === 'app.affected');
   const failureTexts = effect === undefined ? [] : [effect.failure];
-  const isSymptomFirst = symptom !== undefined && stepsBeforeSymptom.every(({ kind }) => kind.startsWith('app.'));
+  const isSymptomFirst = symptomStep !== undefined && stepsBeforeSymptom.every(({ kind }) => kind.startsWith('app.'));
   if (changeStep === undefined && !isSymptomFirst) return failureTexts;
   const isChangeConfirmed = steps.some(({ causes }) =>
     causes.some(({ step, inferred }) => step === changeStep?.number && !inferred),
@@ -48,13 +48,13 @@ function causeTexts({ effect, steps }: Incident): string[] {
 
 function recoveryTexts(incident: Incident): string[] {
   const { startMs, recoveredMs, open, title, notes = [] } = incident;
-  const timersMs =
-    recoveredMs === undefined ? 0 : waitedMs(timelineRows(incident, { all: true }), recoveredMs, startMs);
+  const timerWaitMs =
+    recoveredMs === undefined ? 0 : totalTimerWaitMs(timelineRows(incident, { all: true }), recoveredMs, startMs);
   const outcome = outcomeText(incident).replace(/^./, (letter) => letter.toUpperCase());
-  const timers = timersMs < 1 ? [] : [`Timers account for ${spanText(timersMs)}.`];
+  const timerTexts = timerWaitMs < 1 ? [] : [`Timers account for ${spanText(timerWaitMs)}.`];
   const openProblems = open.filter((text) => text !== title);
   return [
-    [`${outcome}.`, ...timers, ...notes].join(' '),
+    [`${outcome}.`, ...timerTexts, ...notes].join(' '),
     ...(openProblems.length === 0
       ? []
       : [`${incident.isStale ? 'Last seen' : 'Still open'}: ${openProblems.join('; ')}.`]),

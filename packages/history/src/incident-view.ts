@@ -2,7 +2,7 @@ import { element, type Markup } from './incident-markup.js';
 import { type SummarySection, summaryOf } from './incident-summary.js';
 import { pluralize, dateText, overlapText, recoveryLabel, recoveryText, spanText } from './incident-words.js';
 import type { Incident } from './incidents.js';
-import { type TimelineRow, waitedMs } from './timeline.js';
+import { type TimelineRow, totalTimerWaitMs } from './timeline.js';
 import { axisMarkup } from './timeline-axis.js';
 import { sequenceMarkup, type TimelineLinks } from './timeline-sequence.js';
 
@@ -43,14 +43,14 @@ export function incidentMarkup(
 function summaryMarkup(incident: Incident, links: TimelineLinks): Markup {
   const renderEntry = (heading: string, paragraphs: readonly Markup[]) =>
     paragraphs.length === 0 ? [] : [element('dt', {}, heading), element('dd', {}, ...paragraphs)];
-  const styles: Partial<Record<SummarySection['heading'], string>> = {
+  const classByHeading: Partial<Record<SummarySection['heading'], string>> = {
     Impact: 'story-effect',
     'Next step': 'story-remedy',
   };
   const sections = summaryOf(incident).flatMap(({ heading, paragraphs }) =>
     renderEntry(
       heading,
-      paragraphs.map((text) => element('p', { class: styles[heading] }, text)),
+      paragraphs.map((text) => element('p', { class: classByHeading[heading] }, text)),
     ),
   );
   const relatedLinks = (incident.overlapping ?? []).map((otherIncident) =>
@@ -69,14 +69,14 @@ function factsMarkup(incident: Incident, rows: readonly TimelineRow[]): Markup {
   const renderFact = (name: string, value: string, tone = 'plain') =>
     element('div', { class: `is-${tone}` }, element('dt', {}, name), element('dd', {}, value));
   const recoveryTime = recoveryText(incident);
-  const waited = waitedMs(rows, recoveredMs ?? Number.POSITIVE_INFINITY, incident.startMs);
+  const timerWaitMs = totalTimerWaitMs(rows, recoveredMs ?? Number.POSITIVE_INFINITY, incident.startMs);
   const componentCount = new Set(steps.map(({ instance }) => instance)).size;
   return element(
     'dl',
     { class: 'story-facts' },
     recoveryTime === undefined ? undefined : renderFact(`${recoveryLabel(incident)} after`, recoveryTime, 'good'),
     state === 'ongoing' && recoveryTime === undefined ? renderFact('Recovered', 'not yet', 'bad') : undefined,
-    waited < 1 ? undefined : renderFact('Spent waiting for timers', spanText(waited), 'wait'),
+    timerWaitMs < 1 ? undefined : renderFact('Spent waiting for timers', spanText(timerWaitMs), 'wait'),
     renderFact(`Steps of ${pluralize(componentCount, 'component')}`, String(steps.length)),
     renderFact('Still open', open.length === 0 ? 'nothing' : open.join('; '), open.length === 0 ? 'plain' : 'open'),
   );

@@ -80,16 +80,16 @@ export function overlapText(
   { startMs }: Incident,
   otherIncident: NonNullable<Incident['overlapping']>[number],
 ): string {
-  const when = `${spanText(Math.abs(otherIncident.fromMs - startMs))} ${otherIncident.fromMs < startMs ? 'earlier' : 'later'}`;
-  return `Incident ${otherIncident.id} began ${when}, and overlaps this one: ${otherIncident.title}.`;
+  const timeText = `${spanText(Math.abs(otherIncident.fromMs - startMs))} ${otherIncident.fromMs < startMs ? 'earlier' : 'later'}`;
+  return `Incident ${otherIncident.id} began ${timeText}, and overlaps this one: ${otherIncident.title}.`;
 }
 
 export function outcomeText(incident: IncidentSummary): string {
   if (incident.isWithdrawn) return 'withdrawn';
   const recoveryTime = recoveryText(incident);
-  const [unconfirmed] = unconfirmedServices(incident);
-  if (recoveryTime !== undefined && unconfirmed !== undefined) {
-    return `presumed recovered after ${recoveryTime}: no successful connection to Service ${unconfirmed} has confirmed it`;
+  const [unconfirmedService] = unconfirmedServices(incident);
+  if (recoveryTime !== undefined && unconfirmedService !== undefined) {
+    return `presumed recovered after ${recoveryTime}: no successful connection to Service ${unconfirmedService} has confirmed it`;
   }
   if (recoveryTime !== undefined)
     return `recovered after ${recoveryTime}${hasRelapsed(incident) ? ', with a later relapse' : ''}`;
@@ -112,12 +112,12 @@ export function inferenceText({ inferred, rule }: IncidentStep['causes'][number]
  * Describes a wait that a timeout setting caused. The text goes before the setting's name: `Waited 5.0 s:`.
  */
 export function waitText(wait: Wait): string {
-  const span = spanText(wait.toMs - wait.fromMs);
+  const duration = spanText(wait.toMs - wait.fromMs);
   const textByWaitKind = {
-    switch: `Took ${span}:`,
-    fits: `Waited ${span}:`,
-    shorter: `Waited ${span}, the rest of a timer that began ${wait.since === undefined ? 'earlier' : `with ${wait.since}`}:`,
-    longer: `Took ${span}, longer than the timer explains:`,
+    switch: `Took ${duration}:`,
+    fits: `Waited ${duration}:`,
+    shorter: `Waited ${duration}, the rest of a timer that began ${wait.since === undefined ? 'earlier' : `with ${wait.since}`}:`,
+    longer: `Took ${duration}, longer than the timer explains:`,
   };
   return textByWaitKind[classifyWait(wait)];
 }
@@ -134,9 +134,9 @@ export function settingText({ value, kubernetes }: StepWait): string {
 export function foldedText(foldedSteps: readonly IncidentStep[], startMs: number): string {
   const offsetsMs = foldedSteps.map(({ timeMs }) => timeMs - startMs);
   const [first, last] = [offsetText(Math.min(...offsetsMs)), offsetText(Math.max(...offsetsMs))];
-  const when = first === last ? `at ${first}` : `from ${first} to ${last}`;
+  const timeText = first === last ? `at ${first}` : `from ${first} to ${last}`;
   const subjectNoun = foldedSteps.some(({ subject }) => podOf(subject) !== undefined) ? 'pods' : 'components';
-  return `${foldedSteps.length} more like this for other ${subjectNoun}, ${when}`;
+  return `${foldedSteps.length} more like this for other ${subjectNoun}, ${timeText}`;
 }
 
 /** Returns a sentence for each reason why the report may lack steps. */
@@ -145,6 +145,6 @@ export function missingStepsTexts({ omitted, gaps, startMs }: Incident): string[
     ({ source, count, timeMs }) =>
       `${source} dropped ${pluralize(count, 'step')} before ${offsetText(timeMs - startMs)}, which history-0 had not read in time`,
   );
-  const tooLong = `the timeline is too long, so it leaves out ${pluralize(omitted, 'step')}`;
-  return omitted === 0 ? droppedTexts : [...droppedTexts, tooLong];
+  const truncationText = `the timeline is too long, so it leaves out ${pluralize(omitted, 'step')}`;
+  return omitted === 0 ? droppedTexts : [...droppedTexts, truncationText];
 }

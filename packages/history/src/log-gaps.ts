@@ -14,7 +14,7 @@ export function gapText({ count, source }: Gap): string {
 }
 
 /** Merges log lines and gaps in time order. Both inputs must be sorted oldest first. */
-export function withGaps(lines: readonly LogLine[], gaps: readonly Gap[]): LogEntry[] {
+export function mergeLinesAndGaps(lines: readonly LogLine[], gaps: readonly Gap[]): LogEntry[] {
   const entries: LogEntry[] = [];
   let nextGapIndex = 0;
   const addGapsUntil = (timeMs: number) => {
@@ -38,9 +38,9 @@ export class SeenGaps {
   /** Returns the gaps that no earlier call has returned, oldest first. */
   add(gaps: readonly Gap[]): Gap[] {
     const keyOf = ({ source, timeMs, count }: Gap) => `${timeMs} ${count} ${source}`;
-    const unseen = gaps.filter((gap) => !this.#keys.has(keyOf(gap)));
-    for (const gap of unseen) this.#keys.add(keyOf(gap));
+    const newGaps = gaps.filter((gap) => !this.#keys.has(keyOf(gap)));
+    for (const gap of newGaps) this.#keys.add(keyOf(gap));
     for (const key of this.#keys) if (this.#keys.size > seenGapsMax) this.#keys.delete(key);
-    return unseen.sort((a, b) => a.timeMs - b.timeMs);
+    return newGaps.sort((a, b) => a.timeMs - b.timeMs);
   }
 }

@@ -12,7 +12,7 @@ import type { TimelineLinks } from './timeline-sequence.js';
  */
 const barWidthMin = { duration: 0.07, both: 0.22 };
 
-const percent = (share: number) => `${(share * 100).toFixed(2)}%`;
+const percent = (fraction: number) => `${(fraction * 100).toFixed(2)}%`;
 const withoutParenthetical = (text: string) => text.replace(/ \(.*\)$/, '');
 const rangeStyle = (from: number, to: number) => `left:${percent(from)};width:${percent(to - from)}`;
 
@@ -28,7 +28,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
   const settings = [...new Set(waits.map(({ setting }) => setting))];
   const waitTracks = settings.map((setting) => {
     const settingRows = rows.filter(({ wait }) => wait?.setting === setting && waits.includes(wait));
-    return track(
+    return renderTrack(
       element('code', { title: setting }, withoutParenthetical(setting)),
       waitBars(settingRows, scale, links),
     );
@@ -47,7 +47,7 @@ export function axisMarkup(incident: Incident, rows: readonly TimelineRow[], lin
   const componentKinds = [...new Set(incident.steps.map(({ instance }) => componentKindOf(instance)))];
   const componentTracks = componentKinds.map((family) => {
     const steps = incident.steps.filter(({ instance }) => componentKindOf(instance) === family);
-    return track(element('span', {}, family), steps.map(renderStepMark), family);
+    return renderTrack(element('span', {}, family), steps.map(renderStepMark), family);
   });
   const chart = element(
     'div',
@@ -80,9 +80,9 @@ function renderLegend(chart: Markup): Markup {
     typeof markup === 'string'
       ? []
       : [...String(markup.attributes.class).split(' '), ...markup.children.flatMap(classesIn)];
-  const used = new Set(classesIn(chart));
+  const usedClasses = new Set(classesIn(chart));
   const entries = Object.entries(legendLabels)
-    .filter(([shape]) => used.has(shape))
+    .filter(([shape]) => usedClasses.has(shape))
     .map(([shape, text]) => element('span', {}, element('i', { 'data-shape': shape }), text));
   return element('p', { class: 'story-key' }, ...entries);
 }
@@ -96,7 +96,7 @@ function overlapTracks({ overlapping = [] }: Incident, scale: TimeScale): Markup
         style: intervalStyle(other, scale),
         title: other.title,
       };
-      return track(element('span', { class: 'story-other' }, `Incident ${other.id}`), [
+      return renderTrack(element('span', { class: 'story-other' }, `Incident ${other.id}`), [
         element('span', attributes, other.title),
       ]);
     });
@@ -115,7 +115,7 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
     intervals.map((interval) => ({ interval, label, tone }));
   const renderLayeredBand = (name: string, title: string, ...layers: BandSegment[][]) =>
     renderBand({ name, title }, layers.flat(), scale);
-  const unmeasured = toSegments(effect.unmeasured, 'unknown', 'unknown');
+  const unmeasuredSegments = toSegments(effect.unmeasured, 'unknown', 'unknown');
   const isVisible = ({ fromMs, toMs }: Interval) =>
     scale.positionOf(fromMs) < 1 && (toMs === undefined || scale.positionOf(toMs) > 0);
   const otherOutages = (outagesOf: (other: Effect) => readonly Interval[]) =>
@@ -127,7 +127,7 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
     timelines
       .flatMap(({ target, intervals }) => (target === name ? intervals : []))
       .filter((interval) => interval.state === state && isVisible(interval));
-  const unobserved = intervalsInState('not-observed');
+  const unobservedIntervals = intervalsInState('not-observed');
   const drawnTargets = ['api', ...effect.services.map(({ service }) => `service/${service}`)];
   const otherDownTargets = [...new Set(timelines.map(({ target }) => target))].filter(
     (target) => !drawnTargets.includes(target) && intervalsInState('down')(target).length > 0,
@@ -139,7 +139,7 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
     renderLayeredBand(
       'Writes to the API',
       effect.noticed,
-      unmeasured,
+      unmeasuredSegments,
       otherOutages(({ noWrites }) => noWrites),
       partialOutages,
       toSegments(effect.noWrites, 'stalled', 'out'),
@@ -147,7 +147,7 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
     renderLayeredBand(
       'Reads from the API',
       effect.noticed,
-      unmeasured,
+      unmeasuredSegments,
       otherOutages(({ noReads }) => noReads),
       toSegments(effect.noReads, 'stalled', 'out'),
     ),
@@ -155,7 +155,7 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
       renderLayeredBand(
         target.replace('service/', 'Service '),
         effect.noticed,
-        toSegments(unobserved(target), 'unknown', 'unknown'),
+        toSegments(unobservedIntervals(target), 'unknown', 'unknown'),
         toSegments(intervalsInState('down')(target), 'down', 'out'),
       ),
     ),
@@ -166,7 +166,7 @@ function availabilityTracks({ effect, overlapping = [] }: Incident, scale: TimeS
         otherOutages(({ services }) =>
           services.flatMap((other) => (other.service === service ? [...other.failing, ...other.noPod] : [])),
         ),
-        toSegments(unobserved(`service/${service}`), 'unknown', 'unknown'),
+        toSegments(unobservedIntervals(`service/${service}`), 'unknown', 'unknown'),
         toSegments(failing, 'connections failed', succeeded > 0 ? 'partly' : 'out'),
         toSegments(noPod, 'no pod', 'out'),
       ),
@@ -212,7 +212,7 @@ function renderBand(
   );
 }
 
-function track(label: Markup, shapes: readonly Markup[], family?: string): Markup {
+function renderTrack(label: Markup, shapes: readonly Markup[], family?: string): Markup {
   return element(
     'div',
     { class: 'story-track', 'data-family': family },

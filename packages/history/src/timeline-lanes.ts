@@ -5,7 +5,7 @@ const totalWidth = 330;
 const laneWidthMin = 24;
 const laneWidthMax = 56;
 /** Horizontal offsets in pixels, for arrows that must bypass other steps in the same lane. */
-const sideTracks = [8, -8, 12, -12];
+const sideOffsets = [8, -8, 12, -12];
 
 /**
  * A vertical piece of an arrow. `isMain` marks the main causal chain, and `inferred` marks a cause that was
@@ -62,7 +62,7 @@ export function layOutLanes(steps: readonly IncidentStep[]): Lanes {
   const fittingWidth = 2 * Math.floor(totalWidth / instances.length / 2);
   const laneWidth = Math.min(laneWidthMax, Math.max(laneWidthMin, fittingWidth));
   const xOf = (instance: string) => (instances.indexOf(instance) + 0.5) * laneWidth;
-  const tracks = tracksOf(steps, xOf);
+  const tracks = layOutTracks(steps, xOf);
   const rows = steps.map((step, row) => {
     const rowTrack = tracks.find(({ fromRow }) => fromRow === row);
     const openTracks = tracks.filter(({ fromRow, toRow }) => fromRow < row && row <= toRow);
@@ -80,7 +80,7 @@ export function layOutLanes(steps: readonly IncidentStep[]): Lanes {
   return { laneWidth, lanes: instances.map((instance) => ({ instance, x: xOf(instance) })), rows };
 }
 
-function tracksOf(steps: readonly IncidentStep[], xOf: (instance: string) => number): Track[] {
+function layOutTracks(steps: readonly IncidentStep[], xOf: (instance: string) => number): Track[] {
   const tracks: Track[] = [];
   steps.forEach((cause, fromRow) => {
     const effects = steps.flatMap((step, row) =>
@@ -93,7 +93,7 @@ function tracksOf(steps: readonly IncidentStep[], xOf: (instance: string) => num
     const laneCenterX = xOf(cause.instance);
     const passesSteps = steps.slice(fromRow + 1, toRow).some(({ instance }) => instance === cause.instance);
     const isFree = (x: number) => !tracks.some((track) => track.x === x && track.toRow > fromRow);
-    const sideXs = sideTracks.map((offset) => laneCenterX + offset);
+    const sideXs = sideOffsets.map((offset) => laneCenterX + offset);
     const x = passesSteps ? (sideXs.find(isFree) ?? sideXs.at(-1) ?? laneCenterX) : laneCenterX;
     tracks.push({ x, fromRow, toRow, effects });
   });

@@ -115,7 +115,7 @@ function stepItem({ startMs }: Incident, row: TimelineRow, laneRow: LaneRow, lin
     element(
       'div',
       { class: 'story-text' },
-      element('p', {}, ...sentence(step), element('small', {}, ...remarks)),
+      element('p', {}, ...renderSentence(step), element('small', {}, ...remarks)),
       wait &&
         element(
           'p',
@@ -129,7 +129,7 @@ function stepItem({ startMs }: Incident, row: TimelineRow, laneRow: LaneRow, lin
   );
 }
 
-function sentence({ instance, text, inferred }: IncidentStep): (Markup | undefined)[] {
+function renderSentence({ instance, text, inferred }: IncidentStep): (Markup | undefined)[] {
   const inferredBadge = element('em', { title: 'Concluded from other observations' }, 'inferred');
   return [element('b', { class: 'story-who' }, instance), ` ${text} `, inferred ? inferredBadge : undefined];
 }
@@ -140,7 +140,7 @@ function foldedList(folded: readonly IncidentStep[], startMs: number): Markup {
       'p',
       { 'data-family': componentKindOf(step.instance) },
       `${offsetText(step.timeMs - startMs)} `,
-      ...sentence(step),
+      ...renderSentence(step),
     ),
   );
   return element('details', {}, element('summary', {}, foldedText(folded, startMs)), ...lines);
@@ -151,7 +151,7 @@ function renderDivider(className: string, text: string, strokes: readonly Stroke
     'li',
     { class: `story-divider ${className}` },
     element('span', {}),
-    svgCell(...strokes.map((stroke) => vertical(stroke, 0))),
+    svgCell(...strokes.map((stroke) => verticalLine(stroke, 0))),
     element('p', {}, text),
   );
 }
@@ -166,7 +166,7 @@ function stepShapes(step: IncidentStep, { x, arrivingStrokes, passingStrokes, le
   const renderLayer = (isMain: boolean) => {
     const strokesInLayer = (strokes: readonly Stroke[]) => strokes.filter((stroke) => stroke.isMain === isMain);
     return [
-      ...strokesInLayer(passingStrokes).map((stroke) => vertical(stroke, 0)),
+      ...strokesInLayer(passingStrokes).map((stroke) => verticalLine(stroke, 0)),
       ...strokesInLayer(leavingStroke === undefined ? [] : [leavingStroke]).flatMap((stroke) => arrowStart(stroke, x)),
       ...strokesInLayer(arrivingStrokes).flatMap((stroke) => arrowEnd(stroke, x, radius + 1)),
     ];
@@ -179,14 +179,14 @@ function strokeClass({ isMain, inferred }: Omit<Stroke, 'x'>): string {
   return classNames('story-line', { 'is-main': isMain, 'is-inferred': inferred });
 }
 
-function vertical(stroke: Stroke, fromY: number): Markup {
+function verticalLine(stroke: Stroke, fromY: number): Markup {
   return element('line', { class: strokeClass(stroke), x1: stroke.x, x2: stroke.x, y1: fromY, y2: '100%' });
 }
 
 function arrowStart(stroke: Stroke, dotX: number): Markup[] {
-  if (stroke.x === dotX) return [vertical(stroke, dotY)];
+  if (stroke.x === dotX) return [verticalLine(stroke, dotY)];
   const d = `M${dotX} ${dotY}C${dotX} ${dotY + 9} ${stroke.x} ${dotY + 4} ${stroke.x} ${dotY + 13}`;
-  return [element('path', { class: strokeClass(stroke), d }), vertical(stroke, dotY + 13)];
+  return [element('path', { class: strokeClass(stroke), d }), verticalLine(stroke, dotY + 13)];
 }
 
 /** Draws the end of an arrow, from the top of the row to the rim of the dot. */

@@ -35,14 +35,14 @@ export function timelineRows({ steps }: Incident, { all }: { readonly all: boole
   const stepByNumber = stepsByNumber(steps);
   const groups = all ? [] : groupRepeatedSteps(steps);
   const hiddenSteps = new Set(groups.flat());
-  const show = (step: IncidentStep | undefined) => {
+  const showWithCauses = (step: IncidentStep | undefined) => {
     if (step === undefined) return;
     hiddenSteps.delete(step);
-    for (const cause of causesOf(step, stepByNumber)) if (hiddenSteps.has(cause)) show(cause);
+    for (const cause of causesOf(step, stepByNumber)) if (hiddenSteps.has(cause)) showWithCauses(cause);
   };
-  for (const step of steps) if (step.isMain || !hiddenSteps.has(step)) show(step);
+  for (const step of steps) if (step.isMain || !hiddenSteps.has(step)) showWithCauses(step);
   // Goes backwards: showing a step also shows its causes, which may already give earlier groups a row.
-  for (const group of groups.toReversed()) if (group.every((step) => hiddenSteps.has(step))) show(group[0]);
+  for (const group of groups.toReversed()) if (group.every((step) => hiddenSteps.has(step))) showWithCauses(group[0]);
   const foldedByStep = new Map(
     groups.map((group) => [
       group.find((step) => !hiddenSteps.has(step)),
@@ -136,7 +136,7 @@ export function isTimerWait(wait: Wait): boolean {
 }
 
 /** Returns how long the main chain waited for timers, from `startMs` up to the recovery. */
-export function waitedMs(
+export function totalTimerWaitMs(
   rows: readonly TimelineRow[],
   recoveredMs: number,
   startMs = Number.NEGATIVE_INFINITY,

@@ -153,7 +153,7 @@ export function roundToFourDigits(value: number): number {
   return Number(value.toPrecision(4));
 }
 
-export function sampleOf(
+export function buildSample(
   {
     scope,
     timeMs,

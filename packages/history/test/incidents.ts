@@ -13,11 +13,11 @@ type StepInput = Pick<IncidentStep, 'instance' | 'kind' | 'subject' | 'text'> &
 
 /** Builds an incident from the given steps, which are sorted by time and numbered. */
 export function buildIncident(inputs: readonly StepInput[], fields: Partial<Incident> = {}): Incident {
-  const sorted = inputs.toSorted((a, b) => a.atMs - b.atMs);
-  const steps = sorted.map(({ atMs, causedBy = [], ...step }, index) => ({
+  const sortedInputs = inputs.toSorted((a, b) => a.atMs - b.atMs);
+  const steps = sortedInputs.map(({ atMs, causedBy = [], ...step }, index) => ({
     number: index + 1,
     timeMs: startMs + atMs,
-    causes: causedBy.map((cause) => ({ step: sorted.indexOf(cause) + 1, inferred: cause.inferred === true })),
+    causes: causedBy.map((cause) => ({ step: sortedInputs.indexOf(cause) + 1, inferred: cause.inferred === true })),
     inferred: false,
     isMain: false,
     ...step,

@@ -4,7 +4,7 @@
 import t from 'tap';
 import { renderIncidentHtml } from '../src/incident-file.js';
 import { offsetText, spanText, waitText } from '../src/incident-words.js';
-import { isTimerWait, timelineRows, waitedMs } from '../src/timeline.js';
+import { isTimerWait, timelineRows, totalTimerWaitMs } from '../src/timeline.js';
 import { layOutLanes } from '../src/timeline-lanes.js';
 import { timeScale } from '../src/timeline-scale.js';
 import { buildIncident, nodeFailureIncident, startMs } from './incidents.js';
@@ -12,8 +12,8 @@ import { buildIncident, nodeFailureIncident, startMs } from './incidents.js';
 t.test('offsets and durations are formatted from milliseconds up to hours', async (t) => {
   const expectedOffsets = ['+0.012 s', '+59.999 s', '+1:00.000', '+1:02:03.120', '-0.003 s'];
   t.strictSame([12.4, 59_999, 59_999.7, 3_723_120, -3].map(offsetText), expectedOffsets);
-  const spans = ['12 ms', '1.0 s', '1 min 0 s', '2 min 0 s', '2 h 5 min'];
-  t.strictSame([12.4, 999.6, 59_990, 119_700, 7_500_000].map(spanText), spans);
+  const expectedDurations = ['12 ms', '1.0 s', '1 min 0 s', '2 min 0 s', '2 h 5 min'];
+  t.strictSame([12.4, 999.6, 59_990, 119_700, 7_500_000].map(spanText), expectedDurations);
 });
 
 t.test('a small incident shows every step, and steps that repeat for many pods are collapsed', async (t) => {
@@ -30,8 +30,8 @@ t.test('a small incident shows every step, and steps that repeat for many pods a
     'steps on the main causal chain are not collapsed',
   );
   t.equal(timelineRows(incident, { all: true }).length, 403);
-  const unmarked = { ...incident, steps: incident.steps.map((step) => ({ ...step, isMain: false })) };
-  const shownSteps = timelineRows(unmarked, { all: false }).map(({ step }) => step);
+  const withoutMainChain = { ...incident, steps: incident.steps.map((step) => ({ ...step, isMain: false })) };
+  const shownSteps = timelineRows(withoutMainChain, { all: false }).map(({ step }) => step);
   const shownNumbers = shownSteps.map(({ number }) => number);
   t.equal(shownSteps.length, 7, 'one pod represents the others');
   t.ok(
@@ -42,9 +42,9 @@ t.test('a small incident shows every step, and steps that repeat for many pods a
 
 t.test('the total timer wait includes only the main causal chain, up to the recovery', async (t) => {
   const rows = timelineRows(nodeFailureIncident(3), { all: true });
-  t.equal(waitedMs(rows, startMs + 10_400), 10_000);
-  t.equal(waitedMs(rows, startMs + 7_000), 7_000);
-  t.equal(waitedMs(rows, startMs + 7_000, startMs + 4_000), 3_000, 'a timer may begin before the incident');
+  t.equal(totalTimerWaitMs(rows, startMs + 10_400), 10_000);
+  t.equal(totalTimerWaitMs(rows, startMs + 7_000), 7_000);
+  t.equal(totalTimerWaitMs(rows, startMs + 7_000, startMs + 4_000), 3_000, 'a timer may begin before the incident');
 });
 
 t.test('the time axis is true to scale until the recovery, and compresses the following hour', async (t) => {

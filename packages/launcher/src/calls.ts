@@ -128,12 +128,12 @@ export function recordProcess(plan: Plan, pid: Variable, path: string): void {
   const buffer = plan.allocate(new Uint8Array(bytesMax));
   const procFd = open(plan, '/proc', O.PATH);
   const processFd = plan.call('find the process', 'openat', procFd, plan.formatDecimal(pid).text, O.PATH | O.CLOEXEC);
-  const stat = plan.call('find the process', 'openat', processFd, 'stat', O.CLOEXEC);
+  const statFd = plan.call('find the process', 'openat', processFd, 'stat', O.CLOEXEC);
   const bootIdFd = open(plan, '/proc/sys/kernel/random/boot_id', O.RDONLY);
   const recordFd = open(plan, path, O.WRONLY | O.CREAT | O.TRUNC);
-  for (const source of [stat, bootIdFd])
+  for (const source of [statFd, bootIdFd])
     plan.call(`write ${path}`, 'write', recordFd, buffer, plan.call('read', 'read', source, buffer, bytesMax));
-  for (const descriptor of [procFd, processFd, stat, bootIdFd, recordFd]) plan.tryCall('close', descriptor);
+  for (const descriptor of [procFd, processFd, statFd, bootIdFd, recordFd]) plan.tryCall('close', descriptor);
 }
 
 /**

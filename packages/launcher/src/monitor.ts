@@ -69,12 +69,12 @@ export function monitorPlan(options: MonitorOptions): Uint8Array {
     const [program = ''] = command;
     plan.call(`exec ${program}`, 'execve', program, plan.allocateWords(...command, 0), plan.allocateWords(...options.env, 0));
   });
-  const status = plan.variable();
-  plan.call('wait for the runtime', 'wait4', runtimePid, status.address);
-  plan.when(plan.compute('and', status, 0x7f), 'nonzero', () =>
+  const waitStatus = plan.variable();
+  plan.call('wait for the runtime', 'wait4', runtimePid, waitStatus.address);
+  plan.when(plan.compute('and', waitStatus, 0x7f), 'nonzero', () =>
     plan.fail('the runtime was killed; is the memory limit too low?'),
   );
-  plan.when(status, 'nonzero', () => plan.exit(128));
+  plan.when(waitStatus, 'nonzero', () => plan.exit(128));
   const pid = readPid(plan);
   recordProcess(plan, pid, monitorFiles.record);
   const drainTerminal = listener && relayTerminal(plan, listener);
@@ -113,9 +113,9 @@ function readPid(plan: Plan): Variable {
  */
 function waitForExit(plan: Plan, pid: Variable, awaitedSignals: number): Variable {
   const noHang = 1;
-  const [status, exitCode] = [plan.variable(), plan.variable()];
+  const [waitStatus, exitCode] = [plan.variable(), plan.variable()];
   plan.loop((breakLoop) => {
-    const reapedPid = plan.call('wait for the process', 'wait4', -1, status.address, noHang);
+    const reapedPid = plan.call('wait for the process', 'wait4', -1, waitStatus.address, noHang);
     plan.whenEqual(reapedPid, pid, breakLoop);
     plan.when(reapedPid, 'zero', () =>
       plan.whenEqual(plan.tryCall('rt_sigtimedwait', awaitedSignals, 0, 0, 8), SIG.TERM, () => {
@@ -127,11 +127,11 @@ function waitForExit(plan: Plan, pid: Variable, awaitedSignals: number): Variabl
       }),
     );
   });
-  const signal = plan.compute('and', status, 0x7f);
+  const signal = plan.compute('and', waitStatus, 0x7f);
   plan.when(
     signal,
     'zero',
-    () => plan.set(exitCode, plan.compute('divide', status, 256)),
+    () => plan.set(exitCode, plan.compute('divide', waitStatus, 256)),
     () => plan.set(exitCode, plan.compute('add', signal, 128)),
   );
   return exitCode;

@@ -60,12 +60,12 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
   if (mountUnderProc !== undefined) throw new UnsupportedFeatureError(`a mount at ${mountUnderProc.destination}`);
 
   plan.call(`mount ${root.path}`, 'mount', root.path, root.path, 0, MS.BIND | MS.REC);
-  const sources = [
+  const bindSources = [
     ...new Set(['/dev/null', ...mounts.flatMap(({ type, source }) => (type === 'bind' ? [source] : []))]),
   ];
-  for (const [index, source] of sources.entries())
+  for (const [index, source] of bindSources.entries())
     moveDescriptor(plan, open(plan, source, O.PATH), firstSourceDescriptor + index);
-  const descriptorOf = (source: string) => String(firstSourceDescriptor + sources.indexOf(source));
+  const descriptorOf = (source: string) => String(firstSourceDescriptor + bindSources.indexOf(source));
   const [hostRoot, containerRoot] = [open(plan, '/', O.PATH), open(plan, root.path, O.PATH)];
   const fdDirectory = open(plan, '/proc/self/fd', O.PATH);
   plan.call('chroot', 'chroot', root.path);
@@ -101,7 +101,7 @@ export function enterRootfs(plan: Plan, spec: Spec, setFileOwner: () => void): v
     hostRoot,
     containerRoot,
     fdDirectory,
-    ...sources.map((_, index) => firstSourceDescriptor + index),
+    ...bindSources.map((_, index) => firstSourceDescriptor + index),
   ])
     plan.tryCall('close', descriptor);
   if (root.readonly) restrictMount(plan, '/', MS.RDONLY);
@@ -124,8 +124,8 @@ function mount(plan: Plan, { type, source, destination, options }: Mount, source
     plan.call(errorContext, 'mount', sourcePath, destination, type, flags, nonFlagOptions.join(','));
     return;
   }
-  const unknown = nonFlagOptions.find((option) => !bindOptions.includes(option));
-  if (unknown !== undefined) throw new UnsupportedFeatureError(`the mount option ${unknown}`);
+  const unknownOption = nonFlagOptions.find((option) => !bindOptions.includes(option));
+  if (unknownOption !== undefined) throw new UnsupportedFeatureError(`the mount option ${unknownOption}`);
   plan.call(errorContext, 'mount', sourcePath, destination, 0, MS.BIND | MS.REC);
   if (options.includes('rprivate')) plan.call(errorContext, 'mount', 0, destination, 0, MS.PRIVATE | MS.REC);
   if (flags !== 0) restrictMount(plan, destination, flags);

@@ -80,23 +80,23 @@ export function pausePlan(options: PauseOptions): Uint8Array {
   plan.tryCall('mount', 'proc', '/proc', 'proc', MS.NOSUID | MS.NODEV | MS.NOEXEC);
   for (const [path, value] of options.sysctls) {
     // Only the root of the user namespace that owns an ipc namespace may change its settings.
-    const writer = path.startsWith('net/') ? undefined : users?.firstId;
-    if (writer !== undefined) plan.call('seteuid', 'setresuid', -1, writer, -1);
+    const writerUid = path.startsWith('net/') ? undefined : users?.firstId;
+    if (writerUid !== undefined) plan.call('seteuid', 'setresuid', -1, writerUid, -1);
     writeFile(plan, `/proc/sys/${path}`, value);
-    if (writer !== undefined) plan.call('seteuid', 'setresuid', -1, 0, -1);
+    if (writerUid !== undefined) plan.call('seteuid', 'setresuid', -1, 0, -1);
   }
   plan.call('chdir /', 'chdir', '/');
-  if (namespaces.pid) startProcessOne(plan, shm.path);
+  if (namespaces.pid) startInitProcess(plan, shm.path);
   plan.print(3, 'ready\n');
   plan.tryCall('close', 3);
   // A PID namespace is unusable once its PID 1 exits, so the pause process then exits too.
   if (namespaces.pid) plan.tryCall('wait4', -1);
-  else sleep(plan);
+  else sleepForever(plan);
   plan.exit(0);
   return plan.encode();
 }
 
-const sleep = (plan: Plan) => plan.loop(() => plan.tryCall('ppoll'));
+const sleepForever = (plan: Plan) => plan.loop(() => plan.tryCall('ppoll'));
 
 /**
  * A child creates the namespaces and stops. This process writes the child's id maps, takes over the
@@ -104,12 +104,12 @@ const sleep = (plan: Plan) => plan.loop(() => plan.tryCall('ppoll'));
  */
 function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>, namespaceFlags: number): void {
   const untilStopped = 2;
-  const stop = () => {
+  const stopSelf = () => {
     killOnParentExit(plan);
     plan.tryCall('kill', plan.tryCall('getpid'), SIG.STOP);
     plan.exit(0);
   };
-  const childPid = fork(plan, stop, NEW.user | namespaceFlags);
+  const childPid = fork(plan, stopSelf, NEW.user | namespaceFlags);
   plan.call('wait for the user namespace', 'wait4', childPid, 0, untilStopped);
   plan.call('chdir /proc', 'chdir', '/proc');
   plan.call('find the user namespace', 'chdir', plan.formatDecimal(childPid).text);
@@ -128,7 +128,7 @@ function makeUserNamespace(plan: Plan, users: NonNullable<PauseOptions['users']>
  * Starts process 1 of a shared pid namespace, which only reaps orphans. Containers can see and trace it, so
  * it drops all privileges and all access to host files.
  */
-function startProcessOne(plan: Plan, emptyFolder: string): void {
+function startInitProcess(plan: Plan, emptyFolder: string): void {
   const [ignoreSignal, nobodyId] = [1, 65_535];
   plan.call('make a pid namespace', 'unshare', NEW.pid);
   const readyPipe = pipe(plan);
@@ -147,7 +147,7 @@ function startProcessOne(plan: Plan, emptyFolder: string): void {
     plan.print(readyPipe.writer, '+');
     for (let descriptor = 0; descriptor <= userNamespaceDescriptor; descriptor += 1)
       plan.tryCall('close', descriptor);
-    sleep(plan);
+    sleepForever(plan);
   });
   // Lets a kubelet without SYS_PTRACE open this process's namespaces. That is safe: no container sees it.
   plan.tryCall('prctl', PR.SET_DUMPABLE, 1);

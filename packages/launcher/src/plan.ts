@@ -18,7 +18,7 @@ export type Value = number | string | Variable;
 
 /** The sign of a value. System calls return the negated errno when they fail. */
 export type Condition = 'failed' | 'succeeded' | 'zero' | 'nonzero' | 'positive';
-const signs: Readonly<Record<Condition, readonly [negative: boolean, zero: boolean, positive: boolean]>> = {
+const signsByCondition: Readonly<Record<Condition, readonly [negative: boolean, zero: boolean, positive: boolean]>> = {
   failed: [true, false, false],
   succeeded: [false, true, true],
   zero: [false, true, false],
@@ -135,10 +135,10 @@ export class Plan {
   }
 
   when(value: Variable, condition: Condition, then: () => void, otherwise?: () => void): void {
-    const [yes, elseLabel, endLabel] = [{ stepIndex: 0 }, { stepIndex: 0 }, { stepIndex: 0 }];
-    const next = signs[condition].map((holds) => (holds ? yes : elseLabel));
+    const [thenLabel, elseLabel, endLabel] = [{ stepIndex: 0 }, { stepIndex: 0 }, { stepIndex: 0 }];
+    const next = signsByCondition[condition].map((holds) => (holds ? thenLabel : elseLabel));
     this.#appendStep(operations.add, [value, 0], value, next);
-    yes.stepIndex = this.#steps.length;
+    thenLabel.stepIndex = this.#steps.length;
     then();
     if (otherwise !== undefined) this.#goTo(endLabel);
     elseLabel.stepIndex = this.#steps.length;
@@ -184,15 +184,15 @@ export class Plan {
     this.set(digits, 0);
     this.set(length, 0);
     this.loop((leave) => {
-      const tens = this.compute('divide', remainder, 10);
-      const digit = this.compute('add', remainder, this.compute('multiply', tens, -10));
+      const quotient = this.compute('divide', remainder, 10);
+      const digit = this.compute('add', remainder, this.compute('multiply', quotient, -10));
       // Memory is little endian, so the digit that is added last comes first.
       this.set(
         digits,
         this.compute('add', this.compute('multiply', digits, 256), this.compute('add', digit, 48)),
       );
       this.set(length, this.compute('add', length, 1));
-      this.set(remainder, tens);
+      this.set(remainder, quotient);
       this.when(remainder, 'zero', leave);
     });
     return { text: digits.address, length };

@@ -31,7 +31,7 @@ export function runPlan(spec: Spec, options: RuntimeOptions): Uint8Array {
   const newNamespaces = namespaces.filter(
     ({ type, path }) => path === undefined && type !== 'pid' && type !== 'user',
   );
-  return startProcess(spec, spec.process, namespaces, options, (plan) => {
+  return buildStartPlan(spec, spec.process, namespaces, options, (plan) => {
     plan.call(
       'make namespaces',
       'unshare',
@@ -60,14 +60,14 @@ export function execPlan(
     const name = type === 'network' || type === 'mount' ? procNamespaceNames[type] : type;
     return { type, path: `/proc/${options.pid}/ns/${name}` };
   });
-  return startProcess(spec, process, namespaces, options, undefined);
+  return buildStartPlan(spec, process, namespaces, options, undefined);
 }
 
 /**
  * Builds the plan for both run and exec. `makeContainer` sets up a new container's namespaces and mounts, and
  * is undefined for exec.
  */
-function startProcess(
+function buildStartPlan(
   { linux }: Spec,
   process: Process,
   namespaces: readonly Namespace[],

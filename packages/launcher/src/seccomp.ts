@@ -43,12 +43,12 @@ const emitReturn = (result: number): Instruction[] => [[opcodes.return, 0, 0, re
 
 /**
  * Emits the comparison of a 64-bit argument, which BPF loads as two 32-bit halves. On a match, execution
- * continues after the returned instructions. On a mismatch, it also jumps over the next `skipped`
+ * continues after the returned instructions. On a mismatch, it also jumps over the next `skipCount`
  * instructions.
  */
-function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skipped: number): Instruction[] {
+function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skipCount: number): Instruction[] {
   const [lowOffset, highOffset] = [offsets.arguments + 8 * index, offsets.arguments + 8 * index + 4];
-  const splitHalves = (whole: number) => [Math.floor(whole / 2 ** 32) >>> 0, (whole % 2 ** 32) >>> 0] as const;
+  const splitHalves = (value64: number) => [Math.floor(value64 / 2 ** 32) >>> 0, (value64 % 2 ** 32) >>> 0] as const;
   const [valueHigh, valueLow] = splitHalves(value);
   const [valueTwoHigh, valueTwoLow] = splitHalves(valueTwo);
   switch (op) {
@@ -56,11 +56,11 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
       return [
         ...([
           [opcodes.load, 0, 0, highOffset],
-          [opcodes.equal, 0, skipped + 2, valueHigh],
+          [opcodes.equal, 0, skipCount + 2, valueHigh],
         ] as const),
         ...([
           [opcodes.load, 0, 0, lowOffset],
-          [opcodes.equal, 0, skipped, valueLow],
+          [opcodes.equal, 0, skipCount, valueLow],
         ] as const),
       ];
     case 'SCMP_CMP_NE':
@@ -71,7 +71,7 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
         ] as const),
         ...([
           [opcodes.load, 0, 0, lowOffset],
-          [opcodes.equal, skipped, 0, valueLow],
+          [opcodes.equal, skipCount, 0, valueLow],
         ] as const),
       ];
     case 'SCMP_CMP_MASKED_EQ':
@@ -79,12 +79,12 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
         ...([
           [opcodes.load, 0, 0, highOffset],
           [opcodes.and, 0, 0, valueHigh],
-          [opcodes.equal, 0, skipped + 3, valueTwoHigh],
+          [opcodes.equal, 0, skipCount + 3, valueTwoHigh],
         ] as const),
         ...([
           [opcodes.load, 0, 0, lowOffset],
           [opcodes.and, 0, 0, valueLow],
-          [opcodes.equal, 0, skipped, valueTwoLow],
+          [opcodes.equal, 0, skipCount, valueTwoLow],
         ] as const),
       ];
     case 'SCMP_CMP_GE':
@@ -93,11 +93,11 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
         ...([
           [opcodes.load, 0, 0, highOffset],
           [opcodes.greater, 3, 0, valueHigh],
-          [opcodes.equal, 0, skipped + 2, valueHigh],
+          [opcodes.equal, 0, skipCount + 2, valueHigh],
         ] as const),
         ...([
           [opcodes.load, 0, 0, lowOffset],
-          [op.endsWith('E') ? opcodes.atLeast : opcodes.greater, 0, skipped, valueLow],
+          [op.endsWith('E') ? opcodes.atLeast : opcodes.greater, 0, skipCount, valueLow],
         ] as const),
       ];
     case 'SCMP_CMP_LT':
@@ -105,12 +105,12 @@ function emitComparison({ index, op, value, valueTwo = 0 }: ArgumentRule, skippe
       return [
         ...([
           [opcodes.load, 0, 0, highOffset],
-          [opcodes.greater, skipped + 3, 0, valueHigh],
+          [opcodes.greater, skipCount + 3, 0, valueHigh],
           [opcodes.equal, 0, 2, valueHigh],
         ] as const),
         ...([
           [opcodes.load, 0, 0, lowOffset],
-          [op.endsWith('E') ? opcodes.greater : opcodes.atLeast, skipped, 0, valueLow],
+          [op.endsWith('E') ? opcodes.greater : opcodes.atLeast, skipCount, 0, valueLow],
         ] as const),
       ];
     default:
@@ -136,7 +136,7 @@ function splitAlternatives(args: readonly ArgumentRule[]): (readonly ArgumentRul
 
 /** Compiles the rules of one system call. Rules with conditions are checked first, in their order. */
 function compileSyscall(rules: readonly SyscallRule[], defaultResult: number): Instruction[] {
-  const unconditional = rules.find(({ args = [] }) => args.length === 0);
+  const unconditionalRule = rules.find(({ args = [] }) => args.length === 0);
   return [
     ...rules.flatMap(({ args = [], action, errnoRet }) =>
       args.length === 0
@@ -144,7 +144,7 @@ function compileSyscall(rules: readonly SyscallRule[], defaultResult: number): I
         : splitAlternatives(args).flatMap((comparisons) => emitConditional(comparisons, resultOf(action, errnoRet))),
     ),
     ...emitReturn(
-      unconditional === undefined ? defaultResult : resultOf(unconditional.action, unconditional.errnoRet),
+      unconditionalRule === undefined ? defaultResult : resultOf(unconditionalRule.action, unconditionalRule.errnoRet),
     ),
   ];
 }
@@ -197,9 +197,9 @@ function compileArchitecture({ syscalls }: SyscallTable, profile: SeccompProfile
  */
 export function compileProfile(profile: SeccompProfile, tables: readonly SyscallTable[]): Uint8Array {
   const { architectures: profileArchitectures = [] } = profile;
-  const used = tables.filter(({ name }, index) => index === 0 || profileArchitectures.length === 0 || profileArchitectures.includes(name));
+  const coveredTables = tables.filter(({ name }, index) => index === 0 || profileArchitectures.length === 0 || profileArchitectures.includes(name));
   const program: Instruction[] = [[opcodes.load, 0, 0, offsets.architecture]];
-  for (const architecture of used) {
+  for (const architecture of coveredTables) {
     const instructions = compileArchitecture(architecture, profile);
     program.push([opcodes.equal, 1, 0, architecture.auditArch], [opcodes.jump, 0, 0, instructions.length], ...instructions);
   }

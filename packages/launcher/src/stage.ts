@@ -150,7 +150,7 @@ function bindMount(
     return;
   }
   const errorContext = `hostUsers: false needs idmapped mounts, which the kernel or the file system of ${sourcePath} does not support`;
-  const tree = plan.call(
+  const mountTree = plan.call(
     errorContext,
     'open_tree',
     pinnedDescriptor,
@@ -160,9 +160,9 @@ function bindMount(
   const namespace = open(plan, userNamespace, O.RDONLY);
   const attributes = plan.allocateWords(idMap, 0, 0, 0);
   plan.set({ address: attributes + 24 }, namespace);
-  plan.call(errorContext, 'mount_setattr', tree, '', AT.EMPTY_PATH, attributes, 32);
+  plan.call(errorContext, 'mount_setattr', mountTree, '', AT.EMPTY_PATH, attributes, 32);
   plan.tryCall('close', namespace);
-  attachMountTree(plan, tree, at);
+  attachMountTree(plan, mountTree, at);
 }
 
 function bindFromNamespace(
@@ -172,7 +172,7 @@ function bindFromNamespace(
 ): void {
   const [ownNamespace, sourceNamespace] = [open(plan, '/proc/self/ns/mnt', O.RDONLY), open(plan, step.namespace, O.RDONLY)];
   plan.call(`enter ${step.namespace}`, 'setns', sourceNamespace, NEW.mount);
-  const tree = plan.call(
+  const mountTree = plan.call(
     `clone ${step.source}`,
     'open_tree',
     AT.FDCWD,
@@ -183,10 +183,10 @@ function bindFromNamespace(
   plan.call(`chdir ${directory}`, 'chdir', directory);
   for (const namespace of [ownNamespace, sourceNamespace]) plan.tryCall('close', namespace);
   createIfMissing(plan, step.at, 'folder');
-  attachMountTree(plan, tree, step.at);
+  attachMountTree(plan, mountTree, step.at);
 }
 
-function attachMountTree(plan: Plan, tree: Variable, at: string): void {
-  plan.call(`mount ${at}`, 'move_mount', tree, '', AT.FDCWD, at, emptySource);
-  plan.tryCall('close', tree);
+function attachMountTree(plan: Plan, mountTree: Variable, at: string): void {
+  plan.call(`mount ${at}`, 'move_mount', mountTree, '', AT.FDCWD, at, emptySource);
+  plan.tryCall('close', mountTree);
 }

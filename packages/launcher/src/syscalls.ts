@@ -10,7 +10,7 @@ lsm_get_self_attr lsm_set_self_attr lsm_list_modules mseal setxattrat getxattrat
  * The system calls of Linux 6.13 by architecture, in the order of their numbers (`asm/unistd.h`). Numbering
  * starts at 0. Where it has a gap, the list gives the number of the next call explicitly.
  */
-const x64 = `
+const x64Syscalls = `
 read write open close stat fstat lstat poll lseek mmap mprotect munmap brk rt_sigaction rt_sigprocmask
 rt_sigreturn ioctl pread64 pwrite64 readv writev access pipe select sched_yield mremap msync mincore
 madvise shmget shmat shmctl dup dup2 pause nanosleep getitimer alarm setitimer getpid sendfile socket
@@ -49,7 +49,7 @@ fsmount fspick pidfd_open clone3 close_range openat2 pidfd_getfd faccessat2 proc
 mount_setattr quotactl_fd landlock_create_ruleset landlock_add_rule landlock_restrict_self memfd_secret
 process_mrelease futex_waitv set_mempolicy_home_node ${commonRecentSyscalls}`;
 
-const x86 = `
+const x86Syscalls = `
 restart_syscall exit fork read write open close waitpid creat link unlink execve chdir time mknod chmod
 lchown break oldstat lseek getpid mount umount setuid getuid stime ptrace alarm oldfstat pause utime
 stty gtty access nice ftime sync kill rename mkdir rmdir dup pipe times prof brk setgid getgid signal
@@ -152,8 +152,8 @@ export interface SyscallTable {
   readonly syscalls: ReadonlyMap<string, number>;
 }
 
-const x86_64 = { name: 'SCMP_ARCH_X86_64', auditArch: 0xc000003e, syscalls: parseSyscallList(x64) };
-const i386 = { name: 'SCMP_ARCH_X86', auditArch: 0x40000003, syscalls: parseSyscallList(x86) };
+const x86_64 = { name: 'SCMP_ARCH_X86_64', auditArch: 0xc000003e, syscalls: parseSyscallList(x64Syscalls) };
+const i386 = { name: 'SCMP_ARCH_X86', auditArch: 0x40000003, syscalls: parseSyscallList(x86Syscalls) };
 const aarch64 = { name: 'SCMP_ARCH_AARCH64', auditArch: 0xc00000b7, syscalls: parseSyscallList(arm64Syscalls) };
 
 /** The tables of each machine architecture: the native one first, then the one for 32-bit programs. */

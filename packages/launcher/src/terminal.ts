@@ -13,7 +13,7 @@ const TIOC = { SCTTY: 0x540e, SWINSZ: 0x5414, GPTPEER: 0x5441, SPTLCK: 0x4004543
 const copyBufferBytes = 4_096;
 const addressBytes = 2 + monitorFiles.console.length;
 
-const unixSocket = (plan: Plan) => plan.call('socket', 'socket', 1, 1 | O.CLOEXEC);
+const createUnixSocket = (plan: Plan) => plan.call('socket', 'socket', 1, 1 | O.CLOEXEC);
 const socketAddress = (plan: Plan) => plan.allocate(Buffer.from(`\x01\0${monitorFiles.console}`));
 
 /**
@@ -27,14 +27,14 @@ function descriptorMessage(plan: Plan): { readonly header: number; readonly desc
 }
 
 export function listenForTerminal(plan: Plan): Variable {
-  const socket = unixSocket(plan);
+  const socket = createUnixSocket(plan);
   plan.call('bind the console socket', 'bind', socket, socketAddress(plan), addressBytes);
   plan.call('listen', 'listen', socket, 1);
   return socket;
 }
 
 export function connectToMonitor(plan: Plan): Variable {
-  const socket = unixSocket(plan);
+  const socket = createUnixSocket(plan);
   plan.call('connect to the console socket', 'connect', socket, socketAddress(plan), addressBytes);
   return socket;
 }
@@ -75,7 +75,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   // Holds the slave side open. Otherwise reads would fail while the process has its terminal closed.
   plan.tryCall('ioctl', master, TIOC.GPTPEER, O.RDWR | O.NOCTTY);
   plan.call('mkfifo', 'mknodat', AT.FDCWD, monitorFiles.resize, fifoMode);
-  const sizes = open(plan, monitorFiles.resize, O.RDWR);
+  const resizePipe = open(plan, monitorFiles.resize, O.RDWR);
 
   const buffer = plan.allocate(new Uint8Array(copyBufferBytes));
   const copy = (from: Value, to: Value, breakLoop: () => void) => {
@@ -101,7 +101,7 @@ export function relayTerminal(plan: Plan, listener: Variable): () => void {
   });
   forkHelper(() =>
     plan.loop(() => {
-      plan.call('read a size', 'read', sizes, buffer, 8);
+      plan.call('read a size', 'read', resizePipe, buffer, 8);
       plan.tryCall('ioctl', master, TIOC.SWINSZ, buffer);
     }),
   );

@@ -18,14 +18,14 @@ const targets = [
  */
 function samplePlan(architecture: Architecture): Uint8Array {
   const plan = new Plan(architecture);
-  const show = (number: Parameters<Plan['writeNumber']>[1]) => {
+  const printNumber = (number: Parameters<Plan['writeNumber']>[1]) => {
     plan.writeNumber(1, number);
     plan.print(1, ' ');
   };
-  show(plan.variable(0));
-  show(plan.compute('multiply', -2048, -2048));
-  show(plan.compute('divide', 2 ** 40 + 5, 2 ** 30));
-  show(plan.compute('and', 0xff, -16));
+  printNumber(plan.variable(0));
+  printNumber(plan.compute('multiply', -2048, -2048));
+  printNumber(plan.compute('divide', 2 ** 40 + 5, 2 ** 30));
+  printNumber(plan.compute('and', 0xff, -16));
   for (const value of [-1, 0, 2 ** 32])
     for (const condition of ['failed', 'succeeded', 'zero', 'nonzero', 'positive'] as const)
       plan.when(

@@ -25,7 +25,7 @@ function evaluateDirection(index: PolicyIndex, connection: Connection, direction
   const { from, to } = connection;
   const [subject, counterpart] = direction === 'egress' ? [from, to] : [to, from];
   if (!('pod' in subject) || !hasOwnNetwork(subject.pod)) return { allowed: true, reason: 'notPod' };
-  const policies = index.selecting(subject.pod, direction);
+  const policies = index.policiesSelecting(subject.pod, direction);
   if (policies.length === 0) return { allowed: true, reason: 'notIsolated' };
   const { namespace } = index.factsOf(subject.pod);
   const target = 'pod' in to && hasOwnNetwork(to.pod) ? index.factsOf(to.pod) : undefined;

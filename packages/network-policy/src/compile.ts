@@ -6,7 +6,7 @@ import {
   parseCidr,
   type Requirement,
   requirementsOf,
-  standardCidr,
+  canonicalCidr,
 } from '@kubelab/api';
 import type { Direction, Protocol } from './contract.js';
 
@@ -37,7 +37,7 @@ export interface CompiledPolicy {
   readonly key: string;
   readonly namespace: string;
   /** The requirements of the policy's podSelector. */
-  readonly selects: readonly Requirement[];
+  readonly podSelector: readonly Requirement[];
   /**
    * The rules for each direction. Undefined means that the policy does not isolate pods in that direction.
    */
@@ -53,19 +53,19 @@ const portMax = 65_535;
 export function compilePolicy({ metadata, spec = {} }: NetworkPolicy): CompiledPolicy {
   const { namespace = '', name } = metadata;
   const { ingress = [], egress = [] } = spec;
-  const types =
+  const policyTypes =
     spec.policyTypes === undefined || spec.policyTypes.length === 0
       ? ['Ingress', ...(egress.length > 0 ? ['Egress'] : [])]
       : spec.policyTypes;
   return {
     key: `${namespace}/${name}`,
     namespace,
-    selects: requirementsOf(spec.podSelector ?? {}) ?? [],
+    podSelector: requirementsOf(spec.podSelector ?? {}) ?? [],
     rules: {
-      ingress: types.includes('Ingress')
+      ingress: policyTypes.includes('Ingress')
         ? ingress.map(({ from, ports }) => compileRule(from, ports))
         : undefined,
-      egress: types.includes('Egress') ? egress.map(({ to, ports }) => compileRule(to, ports)) : undefined,
+      egress: policyTypes.includes('Egress') ? egress.map(({ to, ports }) => compileRule(to, ports)) : undefined,
     },
   };
 }
@@ -82,8 +82,8 @@ function compileRule(
 
 function compilePeer({ ipBlock, namespaceSelector, podSelector }: NetworkPolicyPeer): Peer[] {
   if (ipBlock !== undefined) {
-    const cidr = parseCidr(standardCidr(ipBlock.cidr));
-    const except = (ipBlock.except ?? []).flatMap((text) => parseCidr(standardCidr(text)) ?? []);
+    const cidr = parseCidr(canonicalCidr(ipBlock.cidr));
+    const except = (ipBlock.except ?? []).flatMap((text) => parseCidr(canonicalCidr(text)) ?? []);
     return cidr === undefined ? [] : [{ kind: 'block', cidr, except }];
   }
   if (namespaceSelector === undefined && podSelector === undefined) return [];

@@ -52,7 +52,7 @@ export class PolicyFeed {
   readonly #slices: ObjectCache<EndpointSlice>;
   readonly #listeners: (() => void)[] = [];
   #index: PolicyIndex | undefined;
-  #watchesPods = false;
+  #lazyCachesStarted = false;
 
   constructor({ createCache, slices, watchesNodes }: PolicyFeedOptions) {
     this.#policies = createCache<NetworkPolicy>(networkPolicyKind);
@@ -61,7 +61,7 @@ export class PolicyFeed {
     this.#nodes = watchesNodes ? createCache<Node>(nodeKind) : undefined;
     this.#slices = slices;
     const invalidate = () => this.#invalidate();
-    this.#policies.addHandlers({ changed: () => this.#watchPods() });
+    this.#policies.addHandlers({ changed: () => this.#startLazyCaches() });
     for (const cache of [this.#policies, this.#pods, this.#namespaces, slices])
       cache.addHandlers({ changed: invalidate, deleted: invalidate });
     this.#nodes?.addHandlers({
@@ -130,9 +130,9 @@ export class PolicyFeed {
     for (const listener of this.#listeners) listener();
   }
 
-  #watchPods(): void {
-    if (this.#watchesPods) return;
-    this.#watchesPods = true;
+  #startLazyCaches(): void {
+    if (this.#lazyCachesStarted) return;
+    this.#lazyCachesStarted = true;
     for (const cache of this.#lazyCaches) {
       cache.start();
       void cache.whenSynced().then(() => this.#invalidate());

@@ -42,7 +42,7 @@ export class PolicyIndex {
   readonly #namespaces: ReadonlyMap<string, Namespace>;
   readonly #podsByAddress = new Map<string, Pod>();
   readonly #facts = new WeakMap<Pod, PodFacts>();
-  readonly #selecting = {
+  readonly #selectingPolicies = {
     ingress: new WeakMap<Pod, readonly SelectingPolicy[]>(),
     egress: new WeakMap<Pod, readonly SelectingPolicy[]>(),
   };
@@ -100,15 +100,15 @@ export class PolicyIndex {
   /**
    * Returns the policies that isolate the pod in this direction. If there are none, all traffic is allowed.
    */
-  selecting(pod: Pod, direction: Direction): readonly SelectingPolicy[] {
-    const cached = this.#selecting[direction].get(pod);
+  policiesSelecting(pod: Pod, direction: Direction): readonly SelectingPolicy[] {
+    const cached = this.#selectingPolicies[direction].get(pod);
     if (cached !== undefined) return cached;
     const { namespace, labels } = this.factsOf(pod);
-    const selectingPolicies = (this.#policiesByNamespace.get(namespace) ?? []).flatMap(({ key, selects, rules: rulesByDirection }) => {
+    const selectingPolicies = (this.#policiesByNamespace.get(namespace) ?? []).flatMap(({ key, podSelector, rules: rulesByDirection }) => {
       const rules = rulesByDirection[direction];
-      return rules !== undefined && matchesAll(selects, labels) ? [{ key, rules }] : [];
+      return rules !== undefined && matchesAll(podSelector, labels) ? [{ key, rules }] : [];
     });
-    this.#selecting[direction].set(pod, selectingPolicies);
+    this.#selectingPolicies[direction].set(pod, selectingPolicies);
     return selectingPolicies;
   }
 

@@ -37,8 +37,8 @@ export interface ServerPod {
   }[];
 }
 
-export const dnsServers = (slices: readonly EndpointSlice[]): ServerPod[] => serversOf(dnsComponent, slices);
-export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] => serversOf(ingressComponent, slices);
+export const dnsServers = (slices: readonly EndpointSlice[]): ServerPod[] => findServerPods(dnsComponent, slices);
+export const ingressServers = (slices: readonly EndpointSlice[]): ServerPod[] => findServerPods(ingressComponent, slices);
 
 /**
  * Returns a synthetic pod that represents the ingress controller as the source of connections to backend
@@ -49,11 +49,11 @@ export function ingressControllerAt(address: string): Pod {
   return makeServerPod(ingressComponent, address, ports);
 }
 
-function serversOf(component: ServerComponent, slices: readonly EndpointSlice[]): ServerPod[] {
+function findServerPods(component: ServerComponent, slices: readonly EndpointSlice[]): ServerPod[] {
   return slices.flatMap(({ metadata, endpoints = [], ports = [] }) => {
     const isComponentSlice =
       metadata.namespace === namespace && metadata.labels?.[serviceNameLabel] === component.name;
-    const servers = isComponentSlice ? endpoints.filter(({ targetRef }) => targetRef?.kind !== 'Pod') : [];
+    const serverEndpoints = isComponentSlice ? endpoints.filter(({ targetRef }) => targetRef?.kind !== 'Pod') : [];
     const serverPorts = ports.flatMap(({ name = '', port, protocol }) =>
       port === undefined
         ? []
@@ -66,7 +66,7 @@ function serversOf(component: ServerComponent, slices: readonly EndpointSlice[])
             } as const,
           ],
     );
-    return servers.flatMap(({ addresses }) =>
+    return serverEndpoints.flatMap(({ addresses }) =>
       addresses.map((address) => ({ pod: makeServerPod(component, address, serverPorts), ports: serverPorts })),
     );
   });

@@ -258,9 +258,9 @@ t.test('changing the labels of a pod or namespace changes the verdict', async (t
     metadata: { ...namespace.metadata, labels: { ns: 'other' } },
   }));
   t.equal(isAllowed({ pods, namespaces: relabelledNamespaces }, 'y/c -> x/b:80'), false, 'the namespace of the source');
-  const [source, withTargetRelabelled] = [withPodLabel('y/b', 'c'), withPodLabel('x/b', 'a')];
+  const [withSourceRelabelled, withTargetRelabelled] = [withPodLabel('y/b', 'c'), withPodLabel('x/b', 'a')];
   const withPods = (changedPods: readonly Pod[]) => ({ pods: changedPods, namespaces });
-  t.equal(isAllowed(withPods(source), 'y/b -> x/b:80'), true, 'the source');
+  t.equal(isAllowed(withPods(withSourceRelabelled), 'y/b -> x/b:80'), true, 'the source');
   t.equal(isAllowed(withPods(withTargetRelabelled), 'y/a -> x/b:80'), true, 'the target');
 });
 
@@ -280,11 +280,11 @@ t.test('pods with hostNetwork count as their node', async (t) => {
 });
 
 t.test('the verdict names the policy and the rule', async (t) => {
-  const some = makePolicy(
+  const allowingPolicy = makePolicy(
     { podSelector: selectPod('b'), ingress: [{ ports: [{ port: 81 }] }, {}] },
     { name: 'some' },
   );
-  t.strictSame(verdictFor([denyIngress, some], 'y/a -> x/b:80'), {
+  t.strictSame(verdictFor([denyIngress, allowingPolicy], 'y/a -> x/b:80'), {
     allowed: true,
     always: undefined,
     egress: { allowed: true, reason: 'notIsolated' },
@@ -347,7 +347,7 @@ t.test('policies select the ingress controller as a client and as a target', asy
 t.test(
   "the cluster's DNS servers count as the pods of kube-dns, whichever port they listen on",
   async (t) => {
-    const slice = (name: string): EndpointSlice => ({
+    const makeSlice = (name: string): EndpointSlice => ({
       apiVersion: 'discovery.k8s.io/v1',
       kind: 'EndpointSlice',
       metadata: { name, namespace: 'kube-system', labels: { 'kubernetes.io/service-name': name } },
@@ -365,7 +365,7 @@ t.test(
         },
       ],
     });
-    const slices = [slice('kube-dns'), slice('other')];
+    const slices = [makeSlice('kube-dns'), makeSlice('other')];
     const isDnsAllowed = (policies: readonly NetworkPolicy[], address: string, port = 10053) => {
       const index = new PolicyIndex({ policies, pods, namespaces, slices });
       const target = index.targetAt(address, port);

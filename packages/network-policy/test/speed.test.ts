@@ -3,8 +3,8 @@ import { allowed, PolicyIndex } from '../src/index.js';
 import { labelSelector, makePolicy, selectNamespace, selectPod } from './world.js';
 
 t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s of CPU time', async (t) => {
-  const spaces = Array.from({ length: 20 }, (_, i) => `n${i}`);
-  const namespaces = spaces.map((name) => ({
+  const namespaceNames = Array.from({ length: 20 }, (_, i) => `n${i}`);
+  const namespaces = namespaceNames.map((name) => ({
     apiVersion: 'v1',
     kind: 'Namespace',
     metadata: { name, labels: { ns: name } },
@@ -12,7 +12,7 @@ t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s
   const pods = Array.from({ length: 1000 }, (_, i) => ({
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: `p${i}`, namespace: spaces[i % 20] ?? '', labels: { pod: `${i % 7}` } },
+    metadata: { name: `p${i}`, namespace: namespaceNames[i % 20] ?? '', labels: { pod: `${i % 7}` } },
     spec: { containers: [] },
     status: { podIP: `10.244.${i >> 8}.${i & 255}`, hostIP: '192.0.2.1' },
   }));
@@ -30,7 +30,7 @@ t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s
           },
         ],
       },
-      { name: `policy-${i}`, namespace: spaces[i % 20] ?? '' },
+      { name: `policy-${i}`, namespace: namespaceNames[i % 20] ?? '' },
     ),
   );
   const cpuBefore = process.cpuUsage();

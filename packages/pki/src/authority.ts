@@ -43,7 +43,7 @@ export interface IssueOptions {
 export async function createAuthority(commonName: string, options: IssueOptions): Promise<CertificateKeyPair> {
   const { publicKey, privateKey: keyPem } = generateKeys();
   const subject = { name: encodeName(commonName, []), publicKey };
-  const fields = { subject, issuer: subject, extensions: authorityExtensions(subject), ...validity(options) };
+  const fields = { subject, issuer: subject, extensions: authorityExtensions(subject), ...validityFields(options) };
   return { certPem: signCertificate(fields, createPrivateKey(keyPem)), keyPem };
 }
 
@@ -73,7 +73,7 @@ export async function issueCertificate(
     subject: { name: encodeName(subject.commonName, subject.organizations), publicKey },
     issuer,
     extensions: leafExtensions(issuer, subject.hosts),
-    ...validity(options),
+    ...validityFields(options),
   };
   return { certPem: signCertificate(fields, key), keyPem };
 }
@@ -141,7 +141,7 @@ export function serialText(bytes: Uint8Array): string {
   return serial.toString('hex');
 }
 
-function validity(options: IssueOptions) {
+function validityFields(options: IssueOptions) {
   return {
     serialNumber: serialText(options.serialNumber),
     notBefore: new Date(options.nowMs - backdateMs),

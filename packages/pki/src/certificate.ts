@@ -50,7 +50,7 @@ export function signCertificate(fields: CertificateFields, issuerKey: KeyObject)
   if (issuerKey.asymmetricKeyType !== 'ec')
     throw new Error(`the key of the certificate authority must be ECDSA, not ${issuerKey.asymmetricKeyType}`);
   const algorithm = sequence(encodeIdentifier('ecdsaWithSha256'));
-  const signed = sequence(
+  const tbsCertificate = sequence(
     encode(fieldTags.version, encode(tags.integer, fromHex('02'))), // Version 3.
     encode(tags.integer, fromHex(fields.serialNumber)),
     algorithm,
@@ -60,8 +60,8 @@ export function signCertificate(fields: CertificateFields, issuerKey: KeyObject)
     fields.subject.publicKey,
     encode(fieldTags.extensions, sequence(...fields.extensions)),
   );
-  const signature = encode(tags.bitString, fromHex('00'), sign('sha256', signed, issuerKey));
-  return new X509Certificate(sequence(signed, algorithm, signature)).toString();
+  const signature = encode(tags.bitString, fromHex('00'), sign('sha256', tbsCertificate, issuerKey));
+  return new X509Certificate(sequence(tbsCertificate, algorithm, signature)).toString();
 }
 
 /** Years before 2050 have two digits (4.1.2.5). */
@@ -137,8 +137,8 @@ export function encodeHost(host: string): Buffer {
   if (!host.includes(':')) return encode(fieldTags.dnsName, Buffer.from(host));
   // The URL parser converts an embedded IPv4 suffix such as `:1.2.3.4` to hexadecimal groups.
   const halves = new URL(`https://[${host}]`).hostname.slice(1, -1).split('::');
-  const [leadingHex = '', tail = ''] = halves.map((half) =>
+  const [leadingHex = '', trailingHex = ''] = halves.map((half) =>
     half.replaceAll(/(\w+):?/g, (_, group: string) => group.padStart(4, '0')),
   );
-  return encode(fieldTags.ipAddress, fromHex(leadingHex.padEnd(32 - tail.length, '0') + tail));
+  return encode(fieldTags.ipAddress, fromHex(leadingHex.padEnd(32 - trailingHex.length, '0') + trailingHex));
 }

@@ -33,7 +33,7 @@ const rsaBitsMin = 2_048;
 /** Accepts PKCS#8, PKCS#1 and SEC1. Throws when the text is not a private key or has an unsupported type. */
 export function readSigningKey(pem: string): SigningKey {
   const privateKey = createPrivateKey(pem);
-  return { ...verifyingKey(createPublicKey(privateKey)), privateKey };
+  return { ...toVerifyingKey(createPublicKey(privateKey)), privateKey };
 }
 
 /**
@@ -42,7 +42,7 @@ export function readSigningKey(pem: string): SigningKey {
  */
 export function readVerifyingKeys(pem: string): VerifyingKey[] {
   const blocks = pem.match(/-----BEGIN [A-Z ]+-----[^-]+-----END [A-Z ]+-----/g) ?? [];
-  return blocks.map((block) => verifyingKey(createPublicKey(block)));
+  return blocks.map((block) => toVerifyingKey(createPublicKey(block)));
 }
 
 export function publicKeyPem({ publicKey }: VerifyingKey): string {
@@ -58,12 +58,12 @@ export function jsonWebKey({ kid, algorithm, publicKey }: VerifyingKey): Record<
 export function signJwt(key: SigningKey | 'unsigned', claims: JwtClaims): string {
   if (key === 'unsigned') return `${base64url('{"alg":"none"}')}.${base64url(JSON.stringify(claims))}.`;
   const header = { alg: key.algorithm, kid: key.kid };
-  const signed = `${base64url(JSON.stringify(header))}.${base64url(JSON.stringify(claims))}`;
-  const signature = sign('sha256', Buffer.from(signed), {
+  const signingInput = `${base64url(JSON.stringify(header))}.${base64url(JSON.stringify(claims))}`;
+  const signature = sign('sha256', Buffer.from(signingInput), {
     key: key.privateKey,
     dsaEncoding: 'ieee-p1363',
   });
-  return `${signed}.${signature.toString('base64url')}`;
+  return `${signingInput}.${signature.toString('base64url')}`;
 }
 
 /** Returns the claims of a token that one of the keys signed, or undefined for any other text. */
@@ -93,7 +93,7 @@ export function unverifiedClaims(token: string): JwtClaims | undefined {
   return parts.length === 3 && token.length <= tokenBytesMax ? decodePart(parts[1] ?? '') : undefined;
 }
 
-function verifyingKey(publicKey: KeyObject): VerifyingKey {
+function toVerifyingKey(publicKey: KeyObject): VerifyingKey {
   const spki = publicKey.export({ type: 'spki', format: 'der' });
   const kid = createHash('sha256').update(spki).digest('base64url');
   const { asymmetricKeyType: type, asymmetricKeyDetails: details } = publicKey;

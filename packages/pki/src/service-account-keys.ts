@@ -26,7 +26,7 @@ export function generateSigningKeyPem(): string {
  * Reads the contents of `sa.key` and `sa.pub`. The signing key is accepted even
  * if `sa.pub` does not contain it.
  */
-export function serviceAccountKeys(signingKeyPem: string, publicKeysPem: string): ServiceAccountKeys {
+export function parseServiceAccountKeys(signingKeyPem: string, publicKeysPem: string): ServiceAccountKeys {
   const signingKey = readSigningKey(signingKeyPem);
   const previousKeys = readVerifyingKeys(publicKeysPem).filter(({ kid }) => kid !== signingKey.kid);
   return { signingKey, publicKeys: [signingKey, ...previousKeys] };

@@ -2,7 +2,7 @@
 
 import type { Pkcs10CertificateRequest } from '@peculiar/x509';
 import { type CertificateKeyPair, serialText } from './authority.js';
-import { type SubjectNames, subjectNames } from './subject.js';
+import { type SubjectNames, parseSubjectNames } from './subject.js';
 
 /** The contents of a PKCS #10 certificate request. */
 export interface RequestedCertificate extends SubjectNames {
@@ -23,7 +23,7 @@ export async function readRequest(pem: string): Promise<RequestedCertificate | u
   const altNames = (await subjectAltNamesOf(request))?.names.items ?? [];
   const namesOfType = (type: string) => altNames.filter((name) => name.type === type).map((name) => name.value);
   return {
-    ...subjectNames(new Uint8Array(request.subjectName.toArrayBuffer())),
+    ...parseSubjectNames(new Uint8Array(request.subjectName.toArrayBuffer())),
     dnsNames: namesOfType('dns'),
     ipAddresses: namesOfType('ip'),
     otherNames: altNames.filter((name) => name.type !== 'dns' && name.type !== 'ip').map((name) => name.value),
@@ -37,7 +37,7 @@ const signatureErrors = new Map([
 ]);
 
 /** The object identifier id-ecPublicKey, which is a key's algorithm if its curve has no name in WebCrypto. */
-const unknownCurve = '1.2.840.10045.2.1';
+const unknownCurveOid = '1.2.840.10045.2.1';
 
 /** Returns why a certificate request is malformed or wrongly signed, or undefined if it is valid. */
 export async function csrProblem(pem: string): Promise<string | undefined> {
@@ -47,7 +47,7 @@ export async function csrProblem(pem: string): Promise<string | undefined> {
     const { algorithm } = request.publicKey;
     // WebCrypto lacks some curves, such as P-224, so their signatures stay unchecked here. kubelab's signers
     // refuse these requests.
-    if (algorithm.name === unknownCurve) return undefined;
+    if (algorithm.name === unknownCurveOid) return undefined;
     if (await request.verify()) return undefined;
     return signatureErrors.get(algorithm.name) ?? 'crypto/rsa: verification error';
   } catch (error) {
@@ -70,7 +70,7 @@ async function parseVerifiedRequest(pem: string): Promise<Pkcs10CertificateReque
   const { x509 } = await import('./x509-library.js');
   try {
     const request = new x509.Pkcs10CertificateRequest(pem);
-    subjectNames(new Uint8Array(request.subjectName.toArrayBuffer()));
+    parseSubjectNames(new Uint8Array(request.subjectName.toArrayBuffer()));
     return (await request.verify()) ? request : undefined;
   } catch {
     return undefined; // Not PEM or not a request. The caller reports it.
@@ -82,7 +82,7 @@ async function parseVerifiedRequest(pem: string): Promise<Pkcs10CertificateReque
  * minutes in addition to their duration.
  */
 const backdateMs = 300_000;
-const shortLifeMs = 8 * 3_600_000;
+const shortLivedMaxMs = 8 * 3_600_000;
 
 /**
  * Issues a certificate with the subject, names and key of a request. It expires no later than the authority.
@@ -115,7 +115,7 @@ export async function signRequest(
   const altNames = await subjectAltNamesOf(request);
   const keyUsageFlags = options.usages.reduce((sum, usage) => sum | (keyUsages[usage] ?? 0), 0);
   const extendedKeyUsages = options.usages.flatMap((usage) => extendedUsages[usage] ?? []);
-  const fromMs = options.durationMs < shortLifeMs ? options.nowMs : options.nowMs - backdateMs;
+  const fromMs = options.durationMs < shortLivedMaxMs ? options.nowMs : options.nowMs - backdateMs;
   const expiresAtMs = Math.min(fromMs + options.durationMs, issuer.notAfter.getTime());
   const certificate = await x509.X509CertificateGenerator.create({
     subject: request.subjectName,

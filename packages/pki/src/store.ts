@@ -7,7 +7,7 @@ import {
   issueCertificate,
   isCertificateUsable,
 } from './authority.js';
-import { acceptedKeysPem, generateSigningKeyPem, serviceAccountKeys } from './service-account-keys.js';
+import { acceptedKeysPem, generateSigningKeyPem, parseServiceAccountKeys } from './service-account-keys.js';
 
 const minuteMs = 60_000;
 const dayMs = 86_400_000;
@@ -134,7 +134,7 @@ async function ensureServiceAccountKeys(world: PkiWorld, directory: string): Pro
   const keyPem = existingKeyPem ?? generateSigningKeyPem();
   if (existingKeyPem === undefined) await world.disk.writeFileAtomic(`${directory}/sa.key`, keyPem, { mode: 0o600 });
   const existingPublicKeys = (await readText(world, `${directory}/sa.pub`)) ?? '';
-  const updatedPublicKeys = acceptedKeysPem(serviceAccountKeys(keyPem, existingPublicKeys));
+  const updatedPublicKeys = acceptedKeysPem(parseServiceAccountKeys(keyPem, existingPublicKeys));
   if (updatedPublicKeys !== existingPublicKeys) await world.disk.writeFileAtomic(`${directory}/sa.pub`, updatedPublicKeys, { mode: 0o644 });
 }
 

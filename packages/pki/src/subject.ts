@@ -19,7 +19,7 @@ const decoders: ReadonlyMap<number, (bytes: Uint8Array) => string> = new Map([
   [0x13, decodeLatin1], // PrintableString
   [0x14, decodeLatin1], // TeletexString
   [0x16, decodeLatin1], // IA5String
-  [0x1c, utf32], // UniversalString
+  [0x1c, decodeUtf32], // UniversalString
   [0x1e, (bytes: Uint8Array) => utf16.decode(bytes)],
 ]);
 
@@ -31,7 +31,7 @@ const attributeTypes: Readonly<Record<string, 'CN' | 'O'>> = { '550403': 'CN', '
  * CN or O has a string type that Go's certificate parser does not know, because another TLS
  * library might still read it as text.
  */
-export function subjectNames(name: Uint8Array): SubjectNames {
+export function parseSubjectNames(name: Uint8Array): SubjectNames {
   const valuesByField = { CN: [] as string[], O: [] as string[] };
   for (const set of decodeElements(singleElementBody(name, tags.sequence)))
     for (const attribute of decodeElements(set.body)) {
@@ -51,7 +51,7 @@ function singleElementBody(der: Uint8Array, tag: number): Uint8Array {
   return element.body;
 }
 
-function utf32(bytes: Uint8Array): string {
+function decodeUtf32(bytes: Uint8Array): string {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const codePoints = Array.from({ length: bytes.byteLength / 4 }, (_, index) => view.getUint32(index * 4));
   return String.fromCodePoint(...codePoints);

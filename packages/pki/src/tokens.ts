@@ -11,7 +11,7 @@ export {
 export {
   generateSigningKeyPem,
   type ServiceAccountKeys,
-  serviceAccountKeys,
+  parseServiceAccountKeys,
 } from './service-account-keys.js';
 export {
   type BoundObject,

@@ -6,7 +6,7 @@ import {
   readLegacyClaims,
   readSigningKey,
   readTokenClaims,
-  serviceAccountKeys,
+  parseServiceAccountKeys,
   signLegacyToken,
   signToken,
   type TokenClaims,
@@ -42,16 +42,16 @@ async function withSimulatedWorld(body: (world: World) => Promise<void>): Promis
 
 t.test('service account token claims survive signing and parsing, and invalid claims are rejected', (t) => {
   const key = readSigningKey(generateSigningKeyPem());
-  const verified = verifyJwt([key], signToken(key, 'https://issuer.example.com', claims));
-  t.equal(verified?.iss, 'https://issuer.example.com');
-  t.strictSame(readTokenClaims(verified ?? {}), claims);
-  t.equal(readTokenClaims({ ...verified, sub: 'system:serviceaccount:team:other' }), undefined);
-  t.equal(readTokenClaims({ ...verified, exp: 'never' }), undefined);
-  t.equal(readTokenClaims({ ...verified, 'kubernetes.io': {} }), undefined);
+  const verifiedClaims = verifyJwt([key], signToken(key, 'https://issuer.example.com', claims));
+  t.equal(verifiedClaims?.iss, 'https://issuer.example.com');
+  t.strictSame(readTokenClaims(verifiedClaims ?? {}), claims);
+  t.equal(readTokenClaims({ ...verifiedClaims, sub: 'system:serviceaccount:team:other' }), undefined);
+  t.equal(readTokenClaims({ ...verifiedClaims, exp: 'never' }), undefined);
+  t.equal(readTokenClaims({ ...verifiedClaims, 'kubernetes.io': {} }), undefined);
   const legacyClaims = { namespace: 'team', secretName: 's', serviceAccount: claims.serviceAccount };
   const verifiedLegacyClaims = verifyJwt([key], signLegacyToken(key, legacyClaims));
   t.strictSame(readLegacyClaims(verifiedLegacyClaims ?? {}), legacyClaims);
-  t.equal(readLegacyClaims(verified ?? {}), undefined);
+  t.equal(readLegacyClaims(verifiedClaims ?? {}), undefined);
   t.equal(verifyJwt([readSigningKey(generateSigningKeyPem())], signLegacyToken(key, legacyClaims)), undefined);
   t.end();
 });
@@ -59,7 +59,7 @@ t.test('service account token claims survive signing and parsing, and invalid cl
 t.test('after a key rotation, tokens of the previous key are still accepted', async (t) => {
   await withSimulatedWorld(async (world) => {
     const readPkiFile = async (name: string) => Buffer.from(await world.disk.readFile(`/pki/${name}`)).toString();
-    const loadKeys = async () => serviceAccountKeys(await readPkiFile('sa.key'), await readPkiFile('sa.pub'));
+    const loadKeys = async () => parseServiceAccountKeys(await readPkiFile('sa.key'), await readPkiFile('sa.pub'));
     await ensurePki(world, '/pki', []);
     const originalKeys = await loadKeys();
     const token = signToken(originalKeys.signingKey, 'i', claims);

@@ -3,7 +3,7 @@
 
 import type { World } from '@kubelab/world';
 import { type Credentials, RegistryError } from './contract.js';
-import { folderNameOf, textOf, userFolder, type Warn } from './hosts.js';
+import { folderNameOf, readOptionalFile, userFolder, type Warn } from './hosts.js';
 import { credentialsFor } from './keyring.js';
 import { isLoopback } from './proxy.js';
 import type { ImageReference } from './reference.js';
@@ -26,13 +26,13 @@ export interface RegistryFolders {
  * Returns the credentials for pulls without pull secrets, from the first `FOLDER/config.json` that has
  * credentials for the image. The file has Docker's format. Rejects with RegistryError if it cannot be read.
  */
-export async function sharedCredentials(
+export async function readDefaultCredentials(
   world: World,
   { hostsFolders }: RegistryFolders,
   reference: ImageReference,
 ): Promise<Credentials | undefined> {
   for (const path of hostsFolders.map((folder) => `${folder}/config.json`)) {
-    const text = await textOf(world, path);
+    const text = await readOptionalFile(world, path);
     try {
       const [credentials] = text === undefined ? [] : credentialsFor(reference, [{ '.dockerconfigjson': text }]);
       if (credentials !== undefined) return credentials;

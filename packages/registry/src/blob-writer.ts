@@ -79,9 +79,9 @@ export class BlobWriter {
   }
 
   async #write(batch: readonly Uint8Array[]): Promise<void> {
-    const written = this.#file.write(this.bytes, batch);
+    const pendingWrite = this.#file.write(this.bytes, batch);
     for (const chunk of batch) this.#addToDigest(chunk);
-    await written;
+    await pendingWrite;
     if (this.bytes - this.#flushedBytes < flushEveryBytes) return;
     this.#flushedBytes = this.bytes;
     await this.#pendingFlush;

@@ -57,7 +57,7 @@ export class RegistryClient {
   readonly #authorizations = new Map<string, string>();
   readonly #storageTlsByHost = new Map<RegistryHost, TlsSettings>();
   /** Mirrors that could not be reached, and why. A failure may take minutes, so they are not tried again. */
-  readonly #unreachable = new Map<RegistryHost, string>();
+  readonly #unreachableMirrors = new Map<RegistryHost, string>();
   /** Hosts on this machine that turned out to have no TLS. */
   readonly #plainHttpHosts = new Set<RegistryHost>();
 
@@ -135,7 +135,7 @@ export class RegistryClient {
   ): Promise<HttpResponse> {
     const mirrorFailures: string[] = [];
     for (const host of this.#options.hosts.filter((candidate) => isEligible(candidate))) {
-      const earlierFailure = this.#unreachable.get(host);
+      const earlierFailure = this.#unreachableMirrors.get(host);
       if (earlierFailure !== undefined) {
         mirrorFailures.push(earlierFailure);
         continue;
@@ -148,7 +148,7 @@ export class RegistryClient {
           const failure = `${host.url.host}: ${error.message}`;
           mirrorFailures.push(failure);
           // A cause marks a connection error, as opposed to an error response.
-          if (error.cause !== undefined) this.#unreachable.set(host, failure);
+          if (error.cause !== undefined) this.#unreachableMirrors.set(host, failure);
         } else if (mirrorFailures.length === 0) throw error;
         else throw new RegistryError(error.code, `${error.message} (mirrors: ${mirrorFailures.join('; ')})`);
       }

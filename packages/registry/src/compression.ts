@@ -4,7 +4,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { Decompress } from 'fzstd';
 import { ByteReader } from './byte-reader.js';
 import { TarError } from './tar.js';
-import { isZstd, zstdFrames } from './zstd-frames.js';
+import { isZstd, readZstdFrames } from './zstd-frames.js';
 
 /**
  * The buffer holds two chunks, so that zlib's thread can decompress the next chunk while the reader processes
@@ -30,7 +30,7 @@ export async function* decompress(chunks: AsyncIterable<Uint8Array>): AsyncGener
   try {
     const firstBytes = await source.peek(4);
     if (isGzip(firstBytes)) yield* pipeThrough(source.readChunks(), zlib.createGunzip(gzipOptions));
-    else if (isZstd(firstBytes)) for await (const frame of zstdFrames(source)) yield* unzstd(frame);
+    else if (isZstd(firstBytes)) for await (const frame of readZstdFrames(source)) yield* unzstd(frame);
     else yield* source.readChunks();
   } finally {
     await source.close();

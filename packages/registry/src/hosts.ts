@@ -59,7 +59,7 @@ export async function loadRegistryHosts(
   for (const folder of folders)
     for (const name of candidateFolderNames(registry)) {
       const directory = `${folder}/${name}`;
-      const text = await textOf(world, `${directory}/hosts.toml`);
+      const text = await readOptionalFile(world, `${directory}/hosts.toml`);
       if (text !== undefined) return parseHosts(world, { registry, directory, text, warn });
     }
   return [defaultHostOf(registry)];
@@ -71,7 +71,7 @@ export const folderNameOf = (registry: string): string => registry.replace(/:(\d
 const candidateFolderNames = (registry: string) => new Set([folderNameOf(registry), registry, '_default']);
 
 /** Returns undefined if there is no such file. Rejects with RegistryError if it cannot be read. */
-export async function textOf(
+export async function readOptionalFile(
   { disk }: World,
   path: string,
   read = readUserFile,
@@ -111,14 +111,14 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
     if (!(error instanceof TomlError)) throw error;
     throw new RegistryError('invalid', `${path}, line ${error.line}: ${error.message.split('\n')[0]}`);
   }
-  const top = tableOf({ ...file, path }, content, 0);
+  const topTable = createTable({ ...file, path }, content, 0);
   const hostFor = (server: string, table: Table) => parseHost(world, { ...file, path }, server, table);
-  const mirrors = Object.entries(propertiesOf(top.field('host')))
+  const mirrors = Object.entries(propertiesOf(topTable.field('host')))
     .map(([server, settings]) => {
       const headerOffset = file.text.search(
         new RegExp(`\\[\\s*host\\.["']?${escapeRegExp(server)}["']?\\s*]`, 'i'),
       );
-      return { server, table: tableOf({ ...file, path }, propertiesOf(settings), Math.max(headerOffset, 0)) };
+      return { server, table: createTable({ ...file, path }, propertiesOf(settings), Math.max(headerOffset, 0)) };
     })
     .filter(({ table }) => capabilitiesOf(table).some((name) => name === 'pull' || name === 'resolve'));
   const hosts = await Promise.all(
@@ -128,12 +128,12 @@ async function parseHosts(world: World, file: HostsFile): Promise<RegistryHost[]
     })),
   );
   // Top-level settings apply to `server`, the host that is tried last. It defaults to the registry itself.
-  const server = top.field('server');
-  if (server !== undefined && typeof server !== 'string') throw top.error('server', 'must be a string');
+  const server = topTable.field('server');
+  if (server !== undefined && typeof server !== 'string') throw topTable.error('server', 'must be a string');
   const fallbackHost =
     server === undefined || server === ''
-      ? { ...(await hostFor(defaultHostOf(file.registry).url.origin, top)), namespace: undefined }
-      : await hostFor(server, top);
+      ? { ...(await hostFor(defaultHostOf(file.registry).url.origin, topTable)), namespace: undefined }
+      : await hostFor(server, topTable);
   return [...hosts, fallbackHost];
 }
 
@@ -149,7 +149,7 @@ interface Table {
  * `start` is the table's position in the text. The TOML parser reports no line numbers, so errors find a
  * key's line by searching from that position.
  */
-function tableOf(file: HostsFile & { readonly path: string }, settings: object, start: number): Table {
+function createTable(file: HostsFile & { readonly path: string }, settings: object, start: number): Table {
   const table: Table = {
     field: (name) => propertiesOf(settings)[name],
     error: (name, problem) => {
@@ -194,14 +194,14 @@ const foreignKeyNames: Readonly<Record<string, RegExp>> = {
  * in case or by one letter.
  */
 function isMisspelling(name: string, key: string): boolean {
-  const shortened = (word: string) => [
+  const withOneLetterDeleted = (word: string) => [
     word,
     ...[...word].map((_, index) => word.slice(0, index) + word.slice(index + 1)),
   ];
   if (foreignKeyNames[key]?.test(name)) return true;
   return (
     name.length <= key.length + 1 &&
-    shortened(name.toLowerCase()).some((word) => shortened(key).includes(word))
+    withOneLetterDeleted(name.toLowerCase()).some((word) => withOneLetterDeleted(key).includes(word))
   );
 }
 
@@ -212,8 +212,8 @@ function capabilitiesOf({ field, error }: Table): readonly string[] {
   const rawCapabilities = field('capabilities') ?? [];
   if (!Array.isArray(rawCapabilities)) throw error('capabilities', 'must be a list like ["pull", "resolve"]');
   const capabilityNames = rawCapabilities.map((name) => String(name).toLowerCase());
-  const unknown = capabilityNames.find((name) => !knownCapabilities.includes(name));
-  if (unknown !== undefined) throw error('capabilities', `are ${knownCapabilities.join(', ')}, not '${unknown}'`);
+  const unknownCapability = capabilityNames.find((name) => !knownCapabilities.includes(name));
+  if (unknownCapability !== undefined) throw error('capabilities', `are ${knownCapabilities.join(', ')}, not '${unknownCapability}'`);
   return capabilityNames.length === 0 ? knownCapabilities : capabilityNames;
 }
 
@@ -266,7 +266,7 @@ async function loadTlsSettings(
   const { field } = table;
   const read = async (name: string) => {
     const filePath = name.startsWith('/') ? name : `${directory}/${name}`;
-    const text = await textOf(world, filePath, readPemFile);
+    const text = await readOptionalFile(world, filePath, readPemFile);
     if (text === undefined) throw new RegistryError('invalid', `${path} names ${filePath}, which does not exist`);
     return text;
   };

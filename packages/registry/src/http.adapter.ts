@@ -59,7 +59,7 @@ export interface HttpOptions {
 /**
  * The paths at which Linux distributions keep the certificate authorities that the machine's owner trusts.
  */
-const systemCertificates = [
+const systemCaPaths = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
   '/etc/ssl/ca-bundle.pem',
@@ -69,7 +69,7 @@ const systemCertificates = [
 export function createHttp(options: HttpOptions): Http {
   const agents = new Map<TlsSettings | undefined, HttpsAgent>();
   const httpAgent = new PlainAgent(options);
-  const secure = (tls: TlsSettings | undefined) => {
+  const httpsAgentFor = (tls: TlsSettings | undefined) => {
     const agent = agents.get(tls) ?? new TunnelAgent(options, tls);
     agents.set(tls, agent);
     return agent;
@@ -77,7 +77,7 @@ export function createHttp(options: HttpOptions): Http {
   return {
     send: async ({ url, method, headers, tls, signal }) => {
       const requestOptions = { method, headers, ...(signal === undefined ? {} : { signal }) };
-      if (url.protocol === 'https:') return sendRequest(requestHttps(url, { ...requestOptions, agent: secure(tls) }));
+      if (url.protocol === 'https:') return sendRequest(requestHttps(url, { ...requestOptions, agent: httpsAgentFor(tls) }));
       const proxy = selectProxy(url, options.proxies);
       if (proxy === undefined) return sendRequest(requestHttp(url, { ...requestOptions, agent: httpAgent }));
       // A proxy gets the whole URL of requests without TLS.
@@ -117,9 +117,9 @@ function sendRequest(request: ClientRequest): Promise<HttpResponse> {
   });
 }
 
-const shortBytes = 16 * 1024;
+const drainBytesMax = 16 * 1024;
 const isShortResponse = ({ method }: ClientRequest, { headers }: IncomingMessage) =>
-  method === 'HEAD' || Number(headers['content-length'] ?? Number.POSITIVE_INFINITY) <= shortBytes;
+  method === 'HEAD' || Number(headers['content-length'] ?? Number.POSITIVE_INFINITY) <= drainBytesMax;
 
 const headersOf = ({ headers }: IncomingMessage) =>
   Object.fromEntries(
@@ -195,7 +195,7 @@ class TunnelAgent extends HttpsAgent {
     const proxy = selectProxy(url, this.#options.proxies);
     const socket = await (proxy === undefined
       ? dial(this.#options, target)
-      : this.#throughProxy(proxy, target).catch((error: unknown) =>
+      : this.#connectThroughProxy(proxy, target).catch((error: unknown) =>
           Promise.reject(createProxyError(error, { proxy, url })),
         ));
     const { ca = [], cert, key, skipVerify = false } = this.#tls ?? {};
@@ -212,14 +212,14 @@ class TunnelAgent extends HttpsAgent {
     });
   }
 
-  async #throughProxy(proxy: URL, target: Target): Promise<Duplex> {
+  async #connectThroughProxy(proxy: URL, target: Target): Promise<Duplex> {
     const proxyAddress = addressOf(proxy);
     const socket = await dial(this.#options, proxyAddress);
     const proxySocket =
       proxy.protocol === 'https:'
         ? await this.#startTls(socket, { servername: serverName(proxyAddress.host), host: proxyAddress.host, ca: trustedCas() })
         : socket;
-    return tunnel(proxySocket, target, proxyAuthorization(proxy));
+    return openTunnel(proxySocket, target, proxyAuthorization(proxy));
   }
 
   /**
@@ -228,29 +228,29 @@ class TunnelAgent extends HttpsAgent {
   #startTls(socket: Duplex, options: object): Promise<Duplex> {
     const { handshakeMs = idleMsMax } = this.#options;
     return new Promise((resolve, reject) => {
-      const secure = connectTls({ ...options, socket });
+      const tlsSocket = connectTls({ ...options, socket });
       const onTimeout = () => {
         const error = new Error(`no TLS handshake after ${handshakeMs / 1000} s`);
-        secure.destroy(Object.assign(error, { code: 'ETIMEDOUT' }));
+        tlsSocket.destroy(Object.assign(error, { code: 'ETIMEDOUT' }));
       };
-      secure.setTimeout(handshakeMs, onTimeout);
-      secure.once('error', reject);
-      secure.once('secureConnect', () => {
-        secure.off('error', reject);
-        secure.setTimeout(0, onTimeout);
-        resolve(secure);
+      tlsSocket.setTimeout(handshakeMs, onTimeout);
+      tlsSocket.once('error', reject);
+      tlsSocket.once('secureConnect', () => {
+        tlsSocket.off('error', reject);
+        tlsSocket.setTimeout(0, onTimeout);
+        resolve(tlsSocket);
       });
     });
   }
 }
 
-let trusted: readonly string[] | undefined;
+let cachedCas: readonly string[] | undefined;
 
 /** The CAs of Node.js plus those of the machine, which may include corporate CAs. */
 function trustedCas(): readonly string[] {
-  trusted ??= [
+  cachedCas ??= [
     ...rootCertificates,
-    ...[process.env.SSL_CERT_FILE, process.env.NODE_EXTRA_CA_CERTS, ...systemCertificates].flatMap((path) => {
+    ...[process.env.SSL_CERT_FILE, process.env.NODE_EXTRA_CA_CERTS, ...systemCaPaths].flatMap((path) => {
       try {
         return path === undefined || path === '' ? [] : [readFileSync(path, 'utf8')];
       } catch {
@@ -258,13 +258,13 @@ function trustedCas(): readonly string[] {
       }
     }),
   ];
-  return trusted;
+  return cachedCas;
 }
 
 async function dial({ egressSocket }: HttpOptions, target: Target): Promise<Duplex> {
   if (egressSocket === undefined)
     return waitForConnect(connect({ autoSelectFamilyAttemptTimeout: addressAttemptTimeoutMs, ...target }));
-  return tunnel(await waitForConnect(connect(egressSocket)), target, {});
+  return openTunnel(await waitForConnect(connect(egressSocket)), target, {});
 }
 
 function waitForConnect(socket: Socket): Promise<Duplex> {
@@ -285,7 +285,7 @@ function waitForConnect(socket: Socket): Promise<Duplex> {
 }
 
 /** Asks the proxy at the other end of `socket` to connect it to the target (RFC 9110, CONNECT). */
-function tunnel(socket: Duplex, { host, port }: Target, headers: Record<string, string>): Promise<Duplex> {
+function openTunnel(socket: Duplex, { host, port }: Target, headers: Record<string, string>): Promise<Duplex> {
   const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   return new Promise((resolve, reject) => {
     const request = requestHttp({

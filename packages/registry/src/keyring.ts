@@ -20,14 +20,14 @@ interface Entry {
 export function credentialsFor(reference: ImageReference, secrets: readonly PullSecretData[]): Credentials[] {
   const entries = secrets.flatMap(parseEntries);
   const keys = [...new Set(entries.map(keyOf))].sort().reverse();
-  const sorted = keys.flatMap((key) => entries.filter((entry) => keyOf(entry) === key));
-  const matchingEntries = sorted.filter((entry) => matchesImage(entry, reference));
+  const sortedEntries = keys.flatMap((key) => entries.filter((entry) => keyOf(entry) === key));
+  const matchingEntries = sortedEntries.filter((entry) => matchesImage(entry, reference));
   const isDockerHub = reference.registry === 'docker.io';
   // If no entry matches an image on Docker Hub, fall back to the credentials for index.docker.io.
   const selectedEntries =
     matchingEntries.length > 0 || !isDockerHub
       ? matchingEntries
-      : sorted.filter((entry) => keyOf(entry) === 'index.docker.io');
+      : sortedEntries.filter((entry) => keyOf(entry) === 'index.docker.io');
   return selectedEntries.map(({ credentials }) => credentials);
 }
 

@@ -28,7 +28,7 @@ export interface LoadOptions {
 }
 
 /** The files of a folder or an archive. Paths are relative to it. */
-interface Source {
+interface ImageSource {
   /** Returns a small file's text, or undefined if there is none. */
   readText(path: string): Promise<string | undefined>;
   /** Adds the file to the image store as a blob. Returns undefined if there is no such file. */
@@ -88,7 +88,7 @@ export async function loadImageFile(
 
 async function loadDockerSave(
   options: LoadOptions,
-  source: Source,
+  source: ImageSource,
   images: readonly DockerImage[],
 ): Promise<StoredImage[]> {
   const { store, world } = options;
@@ -122,7 +122,7 @@ function qualifyNames({ name, path }: LoadOptions, namesInFile: readonly string[
   return imageNames.map((imageName) => formatReference(parseReference(imageName)));
 }
 
-async function loadOciLayout(options: LoadOptions, source: Source): Promise<StoredImage[]> {
+async function loadOciLayout(options: LoadOptions, source: ImageSource): Promise<StoredImage[]> {
   const { store, world, path, architecture } = options;
   const text = await source.readText('index.json');
   if (text === undefined || (await source.readText('oci-layout')) === undefined)
@@ -134,23 +134,23 @@ async function loadOciLayout(options: LoadOptions, source: Source): Promise<Stor
   const imageNames = new Set(manifests.map((manifest) => layoutName(options, manifest)));
   const images: StoredImage[] = [];
   for (const name of imageNames) {
-    const sameName = manifests.filter((candidate) => layoutName(options, candidate) === name);
+    const matchingManifests = manifests.filter((candidate) => layoutName(options, candidate) === name);
     // A layout may name the image of each platform, or one index for all.
-    const [firstManifest] = sameName;
-    const top =
-      sameName.length === 1 && firstManifest !== undefined
+    const [firstManifest] = matchingManifests;
+    const rootDescriptor =
+      matchingManifests.length === 1 && firstManifest !== undefined
         ? firstManifest
-        : requirePlatform({ manifests: sameName }, architecture);
-    await importVerifiedBlob(options, source, top);
-    const manifest = isIndex(top)
-      ? await resolveManifest(options, await store.readJson<ImageIndex>(top.digest), (document) =>
+        : requirePlatform({ manifests: matchingManifests }, architecture);
+    await importVerifiedBlob(options, source, rootDescriptor);
+    const manifest = isIndex(rootDescriptor)
+      ? await resolveManifest(options, await store.readJson<ImageIndex>(rootDescriptor.digest), (document) =>
           importVerifiedBlob(options, source, document).then(() => document),
         )
-      : top;
+      : rootDescriptor;
     const requiredBlobs = await blobsOf(store, name, manifest);
     for (const blob of requiredBlobs) await importVerifiedBlob(options, source, blob);
     const createdAtMs = world.clock.nowMs();
-    images.push({ name, digest: top.digest, manifest, source: 'file', createdAtMs });
+    images.push({ name, digest: rootDescriptor.digest, manifest, source: 'file', createdAtMs });
   }
   return images;
 }
@@ -169,7 +169,7 @@ function layoutName(options: LoadOptions, { annotations = {} }: Descriptor): str
   return qualifyNames(options, isUnnamed ? [] : [fullName])[0] ?? fullName;
 }
 
-async function importVerifiedBlob({ path }: LoadOptions, source: Source, { digest }: Descriptor): Promise<void> {
+async function importVerifiedBlob({ path }: LoadOptions, source: ImageSource, { digest }: Descriptor): Promise<void> {
   if (!isDigest(digest))
     throw new RegistryError('invalid', `${path}: ${JSON.stringify(digest)} is not a digest`);
   const storedBlob = await source.importBlob(`blobs/${digest.replace(':', '/')}`);
@@ -177,7 +177,7 @@ async function importVerifiedBlob({ path }: LoadOptions, source: Source, { diges
   if (storedBlob.digest !== digest) throw new RegistryError('invalid', `${path}: blob ${digest} is damaged`);
 }
 
-function folderSource(store: ImageStore, file: ImageFile): Source {
+function folderSource(store: ImageStore, file: ImageFile): ImageSource {
   const undefinedIfMissing = async <T>(read: () => Promise<T>) => {
     try {
       return await read();
@@ -204,7 +204,7 @@ async function readText(chunks: AsyncIterable<Uint8Array>): Promise<string> {
 }
 
 /** Reads an archive once, from beginning to end, because it may be a pipe. */
-async function archiveSource(store: ImageStore, file: ImageFile): Promise<Source> {
+async function archiveSource(store: ImageStore, file: ImageFile): Promise<ImageSource> {
   const blobs = new Map<string, Descriptor>();
   const symlinkTargets = new Map<string, string>();
   const entries = readTar(decompress(file.read('')));

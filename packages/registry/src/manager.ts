@@ -71,7 +71,7 @@ export function manageImages(options: ManagerOptions): ImageManager {
       }
     },
     remove: async (names) => {
-      const storedNames = await Promise.all(names.map((name) => storedName(store, name)));
+      const storedNames = await Promise.all(names.map((name) => requireStoredName(store, name)));
       for (const name of storedNames) await store.remove(name);
       await store.collectGarbage();
       return storedNames;
@@ -85,7 +85,7 @@ async function withSize(store: ImageStore, image: StoredImage) {
   return { ...image, sizeBytes: blobs.reduce((sum, { size }) => sum + size, 0) };
 }
 
-async function storedName(store: ImageStore, name: string): Promise<string> {
+async function requireStoredName(store: ImageStore, name: string): Promise<string> {
   const image = await store.find(formatReference(parseReference(name)));
   if (image !== undefined) return image.name;
   throw new RegistryError('notFound', `no such image: ${name}; 'kubelab images' lists them`);

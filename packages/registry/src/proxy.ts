@@ -88,8 +88,8 @@ function isInCidr(host: string, cidr: string): boolean {
   const [address, networkAddress] = [ipv4ToNumber(host), ipv4ToNumber(network)];
   const prefixBits = Number(prefixLength);
   if (address === undefined || networkAddress === undefined || !(prefixBits >= 0 && prefixBits <= 32)) return false;
-  const size = 2 ** (32 - prefixBits);
-  return Math.floor(address / size) === Math.floor(networkAddress / size);
+  const blockSize = 2 ** (32 - prefixBits);
+  return Math.floor(address / blockSize) === Math.floor(networkAddress / blockSize);
 }
 
 function ipv4ToNumber(address: string): number | undefined {

@@ -1,6 +1,6 @@
 import { DiskError, type World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
-import { type RegistryFolders, sharedCredentials, withUserFacingErrors } from './access.js';
+import { type RegistryFolders, readDefaultCredentials, withUserFacingErrors } from './access.js';
 import { RegistryClient } from './client.js';
 import {
   type Credentials,
@@ -26,7 +26,7 @@ export interface PullOptions extends RegistryFolders {
   readonly http: Http;
   /** As in Go: `amd64`. */
   readonly architecture: string;
-  /** If undefined, the pull uses `sharedCredentials`, or is anonymous. */
+  /** If undefined, the pull uses `readDefaultCredentials`, or is anonymous. */
   readonly credentials: Credentials | undefined;
   readonly signal?: AbortSignal | undefined;
   /**
@@ -55,7 +55,7 @@ export function pullImage(options: PullOptions, reference: ImageReference): Prom
     const hosts = await loadRegistryHosts(world, reference.registry, options.hostsFolders, (warning) =>
       warnings.push(warning),
     );
-    const credentials = options.credentials ?? (await sharedCredentials(world, options, reference));
+    const credentials = options.credentials ?? (await readDefaultCredentials(world, options, reference));
     const client = new RegistryClient({ world, http, hosts, reference, credentials, signal });
     const name = formatReference(reference);
     try {
@@ -86,8 +86,8 @@ async function fetchImage(
   const { name, reference } = target;
   const storedImage = await store.find(name);
   if (storedImage?.source === 'registry' && (await isCurrent(store, client, reference, storedImage))) return storedImage;
-  const top = await resolveReference(store, client, target);
-  const index = await store.readJson<ImageIndex & { readonly schemaVersion?: number }>(top.digest);
+  const rootDescriptor = await resolveReference(store, client, target);
+  const index = await store.readJson<ImageIndex & { readonly schemaVersion?: number }>(rootDescriptor.digest);
   if (index.schemaVersion === 1)
     throw new RegistryError(
       'invalid',
@@ -95,13 +95,13 @@ async function fetchImage(
     );
   const manifest = Array.isArray(index.manifests)
     ? await resolveManifest(options, index, ({ digest }) => fetchDocument(store, client, digest))
-    : top;
+    : rootDescriptor;
   const blobs = await blobsOf(store, name, manifest);
   target.reportBlobs(blobs);
   await fetchBlobs(options, client, blobs);
   const image: StoredImage = {
     name,
-    digest: top.digest,
+    digest: rootDescriptor.digest,
     manifest,
     source: 'registry',
     createdAtMs: world.clock.nowMs(),
@@ -208,7 +208,7 @@ async function fetchBlobs(
       waitForBlob: ({ digest }) => downloads.get(digest)?.promise ?? Promise.resolve(),
     });
   const combinedSignal = signal === undefined ? abortOnFailure.signal : AbortSignal.any([signal, abortOnFailure.signal]);
-  const work = async () => {
+  const runWorker = async () => {
     for (let blob = queue.shift(); blob !== undefined; blob = queue.shift()) {
       const { digest } = blob;
       const descriptor = blob;
@@ -224,7 +224,7 @@ async function fetchBlobs(
       }
     }
   };
-  const results = await Promise.allSettled(Array.from({ length: downloadsMax }, work));
+  const results = await Promise.allSettled(Array.from({ length: downloadsMax }, runWorker));
   // Report the failure that came first. It cancelled the other downloads, whose errors add no information.
   const errors = results.flatMap((result) => (result.status === 'rejected' ? [result.reason] : []));
   const [firstError = undefined] = errors.filter((error) => error !== abortOnFailure.signal.reason);

@@ -1,4 +1,4 @@
-import { messageForUser, type RegistryFolders, sharedCredentials, withUserFacingErrors } from './access.js';
+import { messageForUser, type RegistryFolders, readDefaultCredentials, withUserFacingErrors } from './access.js';
 import { RegistryClient } from './client.js';
 import { RegistryError } from './contract.js';
 import { loadRegistryHosts, type RegistryHost } from './hosts.js';
@@ -29,7 +29,7 @@ export async function whyUnreachable(
   const { world, hostsFolders } = options;
   const { hosts, credentials } = await withUserFacingErrors(options, reference, async () => ({
     hosts: await loadRegistryHosts(world, reference.registry, hostsFolders),
-    credentials: options.credentials ?? (await sharedCredentials(world, options, reference)),
+    credentials: options.credentials ?? (await readDefaultCredentials(world, options, reference)),
   }));
   const reasons: string[] = [];
   for (const host of hosts) {
@@ -65,7 +65,7 @@ async function probeHost(
   const hosts = [{ ...host, canResolveTags: host.canResolveTags || !isMirror || reference.digest !== undefined }];
   const client = new RegistryClient({ world, http: observedHttp, hosts, reference, credentials, signal });
   // A timeout after a first response is not a failure: a mirror may still be fetching the image.
-  const timeoutError = () =>
+  const describeTimeout = () =>
     hasResponded ? undefined : `${host.url.host} did not respond within ${responseTimeoutMs / 1000} s`;
   const describeFailure = (error: unknown) => {
     if (hasResponded && !isMirror) return undefined;
@@ -74,7 +74,7 @@ async function probeHost(
   };
   try {
     return await Promise.race([
-      world.timers.sleep(responseTimeoutMs, signal).then(timeoutError, timeoutError),
+      world.timers.sleep(responseTimeoutMs, signal).then(describeTimeout, describeTimeout),
       client.fetchDigest(reference.digest ?? reference.tag ?? 'latest').then(() => undefined, describeFailure),
     ]);
   } finally {

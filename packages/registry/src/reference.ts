@@ -56,11 +56,11 @@ export function parseReference(text: string): ImageReference {
 }
 
 function splitRegistry(path: string): Pick<ImageReference, 'registry' | 'repository'> {
-  const slash = path.indexOf('/');
-  const firstComponent = path.slice(0, Math.max(0, slash));
-  const isRegistry = slash > 0 && (/[.:A-Z]/.test(firstComponent) || firstComponent === 'localhost');
+  const slashIndex = path.indexOf('/');
+  const firstComponent = path.slice(0, Math.max(0, slashIndex));
+  const isRegistry = slashIndex > 0 && (/[.:A-Z]/.test(firstComponent) || firstComponent === 'localhost');
   const registry = isRegistry ? firstComponent : 'docker.io';
-  const repository = isRegistry ? path.slice(slash + 1) : path;
+  const repository = isRegistry ? path.slice(slashIndex + 1) : path;
   if (registry !== 'docker.io' && registry !== 'index.docker.io') return { registry, repository };
   return {
     registry: 'docker.io',

@@ -26,7 +26,7 @@ const lockWaitMs = 1_000;
  * long, its process may have exited.
  */
 const progressIntervalMs = 2_000;
-const staleMs = 3 * progressIntervalMs;
+const staleAfterMs = 3 * progressIntervalMs;
 /** Returns the name of a pull's lock, given the pull's ID or the path of its progress record. */
 const pullLockName = (pull: string) => `pull-${pull.replace(/^.*\/|\..*$/g, '')}`;
 
@@ -83,8 +83,8 @@ export class ImageStore {
     const { registry, repository, digest } = parseReference(name);
     if (digest === undefined) return this.#readRecord<StoredImage>(this.#nameFile(name));
     return (await this.list()).find((image) => {
-      const stored = parseReference(image.name);
-      const isSameRepository = stored.registry === registry && stored.repository === repository;
+      const storedReference = parseReference(image.name);
+      const isSameRepository = storedReference.registry === registry && storedReference.repository === repository;
       return isSameRepository && (image.digest === digest || image.manifest.digest === digest);
     });
   }
@@ -298,7 +298,7 @@ export class ImageStore {
       ignoreDamaged,
     );
     const activePulls = records.map(async ([path, pull]) => {
-      const isFresh = Math.abs(now - pull.updatedAtMs) < staleMs;
+      const isFresh = Math.abs(now - pull.updatedAtMs) < staleAfterMs;
       return isFresh || (await this.#isPulling(path)) ? [pull] : [];
     });
     return (await Promise.all(activePulls)).flat();

@@ -117,8 +117,8 @@ async function* readEntries(source: ByteReader, sparse: boolean): AsyncGenerator
 }
 
 function parseEntry(header: Buffer, flag: string, sizeInHeader: number, extensions: Extensions): TarEntry {
-  const prefix = header.toString('latin1', 257, 263) === 'ustar\0' ? textAt(header, 345, 155) : '';
-  const name = extensions.path ?? `${prefix === '' ? '' : `${prefix}/`}${textAt(header, 0, 100)}`;
+  const prefix = header.toString('latin1', 257, 263) === 'ustar\0' ? readTextField(header, 345, 155) : '';
+  const name = extensions.path ?? `${prefix === '' ? '' : `${prefix}/`}${readTextField(header, 0, 100)}`;
   const type = typesByFlag[flag];
   if (type === undefined)
     throw new TarError(`${quoteTarName(name)} has the unknown type ${JSON.stringify(flag)}`);
@@ -127,7 +127,7 @@ function parseEntry(header: Buffer, flag: string, sizeInHeader: number, extensio
   const sizeBytes = entryType === 'link' ? 0 : (extensions.sizeBytes ?? sizeInHeader);
   if (entryType !== 'file' && sizeBytes !== 0)
     throw new TarError(`${quoteTarName(name)} is a ${entryType} with data`);
-  const linkName = extensions.linkPath ?? textAt(header, 157, 100);
+  const linkName = extensions.linkPath ?? readTextField(header, 157, 100);
   const target = entryType === 'link' ? normalizePath(linkName) : entryType === 'symlink' ? linkName : '';
   const headers = Buffer.concat([...extensions.rawBlocks, header]);
   const entry = { path: normalizePath(name), type: entryType, target, sizeBytes, header: headers };
@@ -182,18 +182,18 @@ class Extensions {
     this.rawBlocks.push(header, data);
     const content = data.subarray(0, sizeBytes);
     if (flag === 'x') this.#addPax(content);
-    else if (flag === 'L') this.path ??= textAt(content, 0, sizeBytes);
-    else this.linkPath ??= textAt(content, 0, sizeBytes);
+    else if (flag === 'L') this.path ??= readTextField(content, 0, sizeBytes);
+    else this.linkPath ??= readTextField(content, 0, sizeBytes);
   }
 
   /** Parses records of the form `LENGTH KEY=VALUE`, each ending with a line feed. */
   #addPax(content: Buffer): void {
     for (let at = 0; at < content.length; ) {
-      const space = content.indexOf(0x20, at);
-      const length = Number(content.toString('latin1', at, space));
-      if (space < 0 || !Number.isSafeInteger(length) || length <= space - at || at + length > content.length)
+      const spaceIndex = content.indexOf(0x20, at);
+      const length = Number(content.toString('latin1', at, spaceIndex));
+      if (spaceIndex < 0 || !Number.isSafeInteger(length) || length <= spaceIndex - at || at + length > content.length)
         throw new TarError('a pax header that cannot be read');
-      const record = content.toString('latin1', space + 1, at + length - 1);
+      const record = content.toString('latin1', spaceIndex + 1, at + length - 1);
       const equalsIndex = record.indexOf('=');
       const [key, value] = [record.slice(0, equalsIndex), record.slice(equalsIndex + 1)];
       if (key.startsWith('GNU.sparse.') && !this.#sparseKeys.includes(key))
@@ -209,7 +209,7 @@ class Extensions {
 
 const paddedSize = (bytes: number) => Math.ceil(bytes / blockBytes) * blockBytes;
 
-function textAt(bytes: Buffer, start: number, length: number): string {
+function readTextField(bytes: Buffer, start: number, length: number): string {
   const field = bytes.subarray(start, start + length);
   const end = field.indexOf(0);
   return field.toString('latin1', 0, end < 0 ? length : end);

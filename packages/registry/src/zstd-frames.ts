@@ -28,7 +28,7 @@ export function isZstd(leadingBytes: Buffer): boolean {
  * Yields each frame that has content, in pieces of at most one block, which unpacks to at most 128 KiB. The
  * caller reads each frame to its end. Rejects with TarError if the stream is cut off or is not zstd.
  */
-export async function* zstdFrames(source: ByteReader): AsyncGenerator<AsyncGenerator<Buffer>> {
+export async function* readZstdFrames(source: ByteReader): AsyncGenerator<AsyncGenerator<Buffer>> {
   for (let leadingBytes = await source.peek(magicBytes); leadingBytes.length > 0; leadingBytes = await source.peek(magicBytes)) {
     if (!isZstd(leadingBytes)) throw new TarError('other data follows the zstd frames');
     if (leadingBytes.readUInt32LE() === frameMagic) yield readFrame(source);
@@ -59,10 +59,10 @@ async function* readFrame(source: ByteReader): AsyncGenerator<Buffer> {
  */
 function frameHeaderBytes(descriptor: number): number {
   const isSingleSegment = (descriptor & 0x20) !== 0;
-  const window = isSingleSegment ? 0 : 1;
+  const windowBytes = isSingleSegment ? 0 : 1;
   const dictionaryIdBytes = [0, 1, 2, 4][descriptor & 3] ?? 0;
   const contentSizeBytes = [isSingleSegment ? 1 : 0, 2, 4, 8][descriptor >> 6] ?? 0;
-  return magicBytes + 1 + window + dictionaryIdBytes + contentSizeBytes;
+  return magicBytes + 1 + windowBytes + dictionaryIdBytes + contentSizeBytes;
 }
 
 async function readExactly(source: ByteReader, bytes: number): Promise<Buffer> {

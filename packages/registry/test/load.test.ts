@@ -69,10 +69,10 @@ t.test('an OCI image layout loads from a folder or an archive', async (t) => {
 
 t.test('`docker save` archives load in the old format (symlinks) and the new one (blobs)', async (t) => {
   const { store, load, write, pack: createTar, directory } = setUp(t);
-  const [small, largeLayer] = [randomBytes(1000), randomBytes(1_500_000)];
+  const [smallLayer, largeLayer] = [randomBytes(1000), randomBytes(1_500_000)];
   const config = Buffer.from(JSON.stringify({ config: { Cmd: ['x'] } }));
   write('old/config.json', config);
-  write('old/1/layer.tar', small);
+  write('old/1/layer.tar', smallLayer);
   write('old/2/layer.tar', largeLayer);
   write('old/1/json', '{}');
   mkdirSync(join(directory, 'old/3'));
@@ -88,15 +88,15 @@ t.test('`docker save` archives load in the old format (symlinks) and the new one
   const manifest = await store.readJson<Manifest>(images[0]?.manifest.digest ?? '');
   t.strictSame(
     manifest.layers.map(({ digest }) => digest),
-    [small, largeLayer, small].map(digestOf),
+    [smallLayer, largeLayer, smallLayer].map(digestOf),
   );
   t.equal(manifest.config.digest, digestOf(config));
   write('old/manifest.json', [{ Config: 'config.json', RepoTags: null, Layers }]);
   await t.rejects(load('old'), /without a name; give it one with --name/);
   t.match(await load('old', 'mine'), [{ name: 'docker.io/library/mine:latest' }]);
   const sha256Hex = (data: Buffer) => createHash('sha256').update(data).digest('hex');
-  for (const data of [small, config]) write(`new/blobs/sha256/${sha256Hex(data)}`, data);
-  const [Config, layer] = [`blobs/sha256/${sha256Hex(config)}`, `blobs/sha256/${sha256Hex(small)}`];
+  for (const data of [smallLayer, config]) write(`new/blobs/sha256/${sha256Hex(data)}`, data);
+  const [Config, layer] = [`blobs/sha256/${sha256Hex(config)}`, `blobs/sha256/${sha256Hex(smallLayer)}`];
   write('new/manifest.json', [{ Config, RepoTags: ['new:1'], Layers: [layer] }]);
   createTar('new', 'new.tar');
   t.match(await load('new.tar'), [{ name: 'docker.io/library/new:1' }]);

@@ -14,7 +14,7 @@ const indexType = 'application/vnd.oci.image.index.v1+json';
  * docker.io. Pulls go to a closed port of this machine, so `busybox` and `node` fall back to kubelab's
  * built-in substitute images.
  */
-export function withoutDockerHub(dataDirectory: string): void {
+export function blockDockerHub(dataDirectory: string): void {
   const folder = `${dataDirectory}/certs.d/docker.io`;
   if (existsSync(`${folder}/hosts.toml`)) return;
   mkdirSync(folder, { recursive: true });

@@ -6,14 +6,14 @@ import { setUp } from './pull-support.js';
 t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
   const { registry, pull, host, store } = await setUp(t);
   registry.addImage('private/app', 'latest', [randomBytes(10)]);
-  const users = ['wrong:old', 'me:se:cret'];
-  const [, valid = ''] = users;
+  const logins = ['wrong:old', 'me:se:cret'];
+  const [, validLogin = ''] = logins;
   const decodeBasicAuth = (authorization = '') =>
     Buffer.from(authorization.replace('Basic ', ''), 'base64').toString();
   registry.intercept = ({ url = '', headers }, response) => {
     if (url.startsWith('/token')) {
       t.match(url, 'service=here&scope=repository%3Aprivate%2Fapp%3Apull');
-      const isValidLogin = decodeBasicAuth(headers.authorization) === valid;
+      const isValidLogin = decodeBasicAuth(headers.authorization) === validLogin;
       response.writeHead(isValidLogin || headers.authorization === undefined ? 200 : 401);
       response.end(JSON.stringify({ access_token: isValidLogin ? 'good' : 'anonymous' }));
       return true;
@@ -30,17 +30,17 @@ t.test('pulls authenticate with bearer tokens or basic auth', async (t) => {
     message:
       /pull access denied, repository does not exist or may require authorization: requested access is denied/,
   });
-  const [wrong, validCredentials] = [
+  const [wrongCredentials, validCredentials] = [
     { username: 'wrong', password: 'old' },
     { username: 'me', password: 'se:cret' },
   ];
-  await t.rejects(pull(`${host}/private/app`, { credentials: wrong }), {
+  await t.rejects(pull(`${host}/private/app`, { credentials: wrongCredentials }), {
     message: /^(?!.*old).*wrong user name/,
   });
   await pull(`${host}/private/app`, { credentials: validCredentials });
   await store.remove(`${host}/private/app:latest`);
   registry.intercept = ({ headers }, response) => {
-    if (decodeBasicAuth(headers.authorization) === valid) return false;
+    if (decodeBasicAuth(headers.authorization) === validLogin) return false;
     response.writeHead(401, { 'www-authenticate': 'Basic realm="x, y"' }).end();
     return true;
   };
@@ -84,22 +84,22 @@ t.test('the required scope of a token depends on the path of the mirror', async 
 
 t.test('after a redirect, no credentials are sent', async (t) => {
   const { registry, pull, host } = await setUp(t);
-  const storage = await MockRegistry.start();
-  t.teardown(() => storage.close());
+  const storageServer = await MockRegistry.start();
+  t.teardown(() => storageServer.close());
   const layer = randomBytes(10);
   registry.addImage('app', 'latest', [layer]);
-  storage.intercept = (_, response) => void response.end(layer) === undefined;
+  storageServer.intercept = (_, response) => void response.end(layer) === undefined;
   registry.intercept = ({ url, headers }, response) => {
     if (headers.authorization === undefined)
       response.writeHead(401, { 'www-authenticate': 'Basic realm="x"' }).end();
     else if (url?.endsWith(digestOf(layer)))
-      response.writeHead(307, { location: `http://${storage.host}/signed` }).end();
+      response.writeHead(307, { location: `http://${storageServer.host}/signed` }).end();
     else return false;
     return true;
   };
   await pull(`${host}/app`, { credentials: { username: 'a', password: 'b' } });
-  t.strictSame(storage.requests, ['GET /signed']);
-  t.equal(storage.headers[0]?.authorization, undefined);
+  t.strictSame(storageServer.requests, ['GET /signed']);
+  t.equal(storageServer.headers[0]?.authorization, undefined);
 });
 
 t.test('a registry that is the target of a redirect gets its own token, and no password', async (t) => {

@@ -83,18 +83,18 @@ t.test('data with a wrong digest are refused and deleted', async (t) => {
 
 t.test('several processes fetch a blob only once', async (t) => {
   const { registry, pull, host, store } = await setUp(t);
-  const shared = randomLayer();
-  registry.addImage('a', 'latest', [shared, randomLayer()]);
-  registry.addImage('b', 'latest', [shared, randomLayer()]);
+  const sharedLayer = randomLayer();
+  registry.addImage('a', 'latest', [sharedLayer, randomLayer()]);
+  registry.addImage('b', 'latest', [sharedLayer, randomLayer()]);
   const stores = [1, 2, 3].map(() => new ImageStore(world, store.directory));
   await Promise.all(stores.flatMap((store) => [pull(`${host}/a`, { store }), pull(`${host}/b`, { store })]));
   t.equal(registry.countRequests(/GET .*blobs/), 4, 'three layers and one configuration');
   await store.remove(`${host}/a:latest`);
   await store.collectGarbage();
-  t.ok(existsSync(store.blobPath(digestOf(shared))), 'the other image needs the shared layer');
+  t.ok(existsSync(store.blobPath(digestOf(sharedLayer))), 'the other image needs the shared layer');
   await store.remove(`${host}/b:latest`);
   await store.collectGarbage();
-  t.notOk(existsSync(store.blobPath(digestOf(shared))));
+  t.notOk(existsSync(store.blobPath(digestOf(sharedLayer))));
 });
 
 t.test('an image whose files were deleted is pulled again', async (t) => {
@@ -278,18 +278,18 @@ t.test('hosts.toml can add a private CA, and a server without TLS gets a clear e
   writeFileSync(join(directory, 'ca.crt'), authority.certPem);
   writeHostsToml(host, `ca = "${directory}/ca.crt"`);
   await pull(`${host}/app`);
-  const storage = await MockRegistry.start({ cert, key });
-  t.teardown(() => storage.close());
+  const storageServer = await MockRegistry.start({ cert, key });
+  t.teardown(() => storageServer.close());
   const layerData = randomBytes(10);
   registry.addImage('app', 'stored', [layerData]);
-  storage.intercept = (_, response) => void response.end(layerData) === undefined;
+  storageServer.intercept = (_, response) => void response.end(layerData) === undefined;
   registry.intercept = ({ url }, response) => {
     if (url?.endsWith(digestOf(layerData)) !== true) return false;
-    response.writeHead(307, { location: `https://${storage.host}/signed` }).end();
+    response.writeHead(307, { location: `https://${storageServer.host}/signed` }).end();
     return true;
   };
   await pull(`${host}/app:stored`);
-  t.strictSame(storage.requests, ['GET /signed'], 'the CA is trusted for the redirect target too');
+  t.strictSame(storageServer.requests, ['GET /signed'], 'the CA is trusted for the redirect target too');
   const httpRegistry = await MockRegistry.start();
   t.teardown(() => httpRegistry.close());
   writeHostsToml(httpRegistry.host, `server = "https://${httpRegistry.host}"`);
@@ -297,14 +297,14 @@ t.test('hosts.toml can add a private CA, and a server without TLS gets a clear e
 });
 
 t.test('a server that accepts connections but never responds does not block a pull forever', async (t) => {
-  const unresponsive = createNetServer();
-  await new Promise<void>((done) => void unresponsive.listen(0, '127.0.0.1', done));
+  const silentServer = createNetServer();
+  await new Promise<void>((done) => void silentServer.listen(0, '127.0.0.1', done));
   const http = createHttp({ proxies: noProxies, handshakeMs: 50 });
   t.teardown(() => {
     http.close();
-    unresponsive.close();
+    silentServer.close();
   });
-  const { port } = unresponsive.address() as AddressInfo;
+  const { port } = silentServer.address() as AddressInfo;
   const url = new URL(`https://127.0.0.1:${port}/v2/`);
   await t.rejects(http.send({ method: 'GET', url, headers: {} }), { code: 'ETIMEDOUT' });
 });

@@ -7,33 +7,33 @@ import { parseChallenges } from '../src/authorization.js';
 import { credentialsFor, decompress, parseReference } from '../src/index.js';
 import { selectProxy, proxySettings } from '../src/proxy.js';
 
-const secret = (auths: object) => ({
+const pullSecret = (auths: object) => ({
   '.dockerconfigjson': JSON.stringify({ auths }),
 });
 const authEntry = (user: string) => ({ auth: Buffer.from(`${user}:a:b`).toString('base64') });
-const usersFor = (image: string, ...secrets: Record<string, string>[]) =>
+const matchingUsernames = (image: string, ...secrets: Record<string, string>[]) =>
   credentialsFor(parseReference(image), secrets).map(({ username }) => username);
 
 t.test('imagePullSecrets match images as in Kubernetes', async (t) => {
-  const hubSecret = secret({ 'https://index.docker.io/v1/': authEntry('hub') });
+  const hubSecret = pullSecret({ 'https://index.docker.io/v1/': authEntry('hub') });
   t.strictSame(credentialsFor(parseReference('nginx'), [hubSecret]), [{ username: 'hub', password: 'a:b' }]);
-  t.strictSame(usersFor('docker.io/team/x', hubSecret), ['hub']);
-  t.strictSame(usersFor('ghcr.io/team/x', hubSecret), []);
-  const pathSecret = secret({ 'r.io': authEntry('all'), 'r.io/team': authEntry('team'), 'r.io/other': authEntry('other') });
-  t.strictSame(usersFor('r.io/teams/x', pathSecret), ['team', 'all'], 'a path matches as a string prefix');
-  const wild = secret({ '*.example.com': authEntry('wild'), 'https://r.example.com:5000': authEntry('port') });
-  t.strictSame(usersFor('a.example.com/x', wild), ['wild']);
-  t.strictSame(usersFor('example.com/x', wild), []);
-  t.strictSame(usersFor('r.example.com:5000/x', wild), ['port']);
-  t.strictSame(usersFor('r.io/x', secret({ 'r.io': authEntry('new') }), secret({ 'r.io': authEntry('old') })), [
+  t.strictSame(matchingUsernames('docker.io/team/x', hubSecret), ['hub']);
+  t.strictSame(matchingUsernames('ghcr.io/team/x', hubSecret), []);
+  const pathSecret = pullSecret({ 'r.io': authEntry('all'), 'r.io/team': authEntry('team'), 'r.io/other': authEntry('other') });
+  t.strictSame(matchingUsernames('r.io/teams/x', pathSecret), ['team', 'all'], 'a path matches as a string prefix');
+  const wildcardSecret = pullSecret({ '*.example.com': authEntry('wild'), 'https://r.example.com:5000': authEntry('port') });
+  t.strictSame(matchingUsernames('a.example.com/x', wildcardSecret), ['wild']);
+  t.strictSame(matchingUsernames('example.com/x', wildcardSecret), []);
+  t.strictSame(matchingUsernames('r.example.com:5000/x', wildcardSecret), ['port']);
+  t.strictSame(matchingUsernames('r.io/x', pullSecret({ 'r.io': authEntry('new') }), pullSecret({ 'r.io': authEntry('old') })), [
     'new',
     'old',
   ]);
-  const passwordSecret = secret({ 'r.io': { username: 'u', password: 'p' } });
+  const passwordSecret = pullSecret({ 'r.io': { username: 'u', password: 'p' } });
   t.strictSame(credentialsFor(parseReference('r.io/x'), [passwordSecret]), [{ username: 'u', password: 'p' }]);
   const legacySecret = { '.dockercfg': JSON.stringify({ 'r.io': authEntry('cfg') }) };
-  t.strictSame(usersFor('r.io/x', legacySecret), ['cfg']);
-  t.throws(() => usersFor('r.io/x', { '.dockerconfigjson': 'no JSON' }), SyntaxError);
+  t.strictSame(matchingUsernames('r.io/x', legacySecret), ['cfg']);
+  t.throws(() => matchingUsernames('r.io/x', { '.dockerconfigjson': 'no JSON' }), SyntaxError);
 });
 
 t.test('WWW-Authenticate challenges are parsed', async (t) => {
@@ -85,11 +85,11 @@ t.test('the environment selects the HTTP proxy', async (t) => {
 t.test('layers may be plain, gzip or zstd, whatever their media type', async (t) => {
   const text = 'kubelab '.repeat(50_000);
   // Made with `printf 'kubelab %.0s' $(seq 50000) | zstd -19`.
-  const zstd = Buffer.from(
+  const zstdFrame = Buffer.from(
     'KLUv/QRohAAAQGt1YmVsYWIgAQD1//PLBUQAAAABAP3/ywsQRAAAAAEA/f85AAI9AAAAAQB92gMgnHadLA==',
     'base64',
   );
-  const unpack = async (data: Buffer) => {
+  const decompressToText = async (data: Buffer) => {
     async function* smallChunks() {
       for (let at = 0; at < data.length; at += 3) yield data.subarray(at, at + 3);
     }
@@ -97,18 +97,18 @@ t.test('layers may be plain, gzip or zstd, whatever their media type', async (t)
     for await (const part of decompress(smallChunks())) parts.push(Buffer.from(part));
     return Buffer.concat(parts).toString();
   };
-  t.equal(await unpack(gzipSync(text)), text);
-  t.equal(await unpack(zstd), text);
-  t.equal(await unpack(Buffer.from('plain text')), 'plain text');
-  t.equal(await unpack(Buffer.alloc(0)), '');
-  await t.rejects(unpack(gzipSync(text).subarray(0, 100)));
-  await t.rejects(unpack(zstd.subarray(0, 40)), /ends in the middle of a zstd frame/);
+  t.equal(await decompressToText(gzipSync(text)), text);
+  t.equal(await decompressToText(zstdFrame), text);
+  t.equal(await decompressToText(Buffer.from('plain text')), 'plain text');
+  t.equal(await decompressToText(Buffer.alloc(0)), '');
+  await t.rejects(decompressToText(gzipSync(text).subarray(0, 100)));
+  await t.rejects(decompressToText(zstdFrame.subarray(0, 40)), /ends in the middle of a zstd frame/);
   // Hand-made zstd frames: a skippable frame of three bytes, a frame that contains "!!!!!", and an empty
   // frame.
-  const skippable = Buffer.from('5a2a4d1803000000616263', 'hex');
-  const short = Buffer.from('28b52ffd20052b000021', 'hex');
+  const skippableFrame = Buffer.from('5a2a4d1803000000616263', 'hex');
+  const shortFrame = Buffer.from('28b52ffd20052b000021', 'hex');
   const emptyFrame = Buffer.from('28b52ffd2000010000', 'hex');
-  const frames = Buffer.concat([skippable, zstd, short, skippable, emptyFrame, zstd, skippable]);
-  t.equal(await unpack(frames), `${text}!!!!!${text}`, 'several frames, as in zstd:chunked');
-  await t.rejects(unpack(Buffer.concat([zstd, Buffer.from('text')])), /other data follows/);
+  const frames = Buffer.concat([skippableFrame, zstdFrame, shortFrame, skippableFrame, emptyFrame, zstdFrame, skippableFrame]);
+  t.equal(await decompressToText(frames), `${text}!!!!!${text}`, 'several frames, as in zstd:chunked');
+  await t.rejects(decompressToText(Buffer.concat([zstdFrame, Buffer.from('text')])), /other data follows/);
 });

@@ -206,12 +206,12 @@ class StoreClient implements Store {
     const isAborted = () => options.signal?.aborted === true;
     let delayMs = retryDelayMinMs;
     let failingSinceMs: number | undefined;
-    let tryMs = firstAttemptTimeoutMs;
+    let attemptTimeoutMs = firstAttemptTimeoutMs;
     for (;;) {
       const member =
         this.#members.pickForRequest(clock.monotonicMs()) ?? (await this.#members.waitForMember({ untilMs, isAborted }));
       try {
-        const response = await this.#sendRequest(member, method, message, { untilMs, tryMs, ...options });
+        const response = await this.#sendRequest(member, method, message, { untilMs, tryMs: attemptTimeoutMs, ...options });
         if (method !== 'store.status') this.#members.recordResponse(member, response.head);
         this.#failoverSteps.recordRecovery(member.client.server);
         return response;
@@ -226,7 +226,7 @@ class StoreClient implements Store {
         this.#members.recordFailure(member, error, nowMs - failingSinceMs);
         if (!mayRetry(failure, options.write)) throw failure;
         if (nowMs + delayMs >= untilMs) throw deadlineError(failure);
-        if (failure.code === 'timeout') tryMs *= 2;
+        if (failure.code === 'timeout') attemptTimeoutMs *= 2;
       }
       await timers.sleep(delayMs * (0.5 + random.next() / 2));
       delayMs = Math.min(retryDelayMaxMs, delayMs * 2);
@@ -244,11 +244,11 @@ class StoreClient implements Store {
     const remainingMs = options.untilMs - nowMs;
     const deadlineMs = Math.max(1, options.write ? remainingMs : Math.min(remainingMs, options.tryMs));
     const { signal, trace } = options;
-    member.underWay += 1;
+    member.pendingRequests += 1;
     try {
       return await member.client.request(method, message, { deadlineMs, signal, trace });
     } finally {
-      member.underWay -= 1;
+      member.pendingRequests -= 1;
       member.closeIfRetired();
     }
   }

@@ -72,11 +72,11 @@ function writeRange(writer: ByteWriter, request: RangeRequest): void {
   const { minModRevision = 0, maxModRevision = 0, minCreateRevision = 0, maxCreateRevision = 0 } = request;
   const target = sortTargets.indexOf(request.sortTarget ?? 'key');
   const order = sortOrders.indexOf(request.sortOrder ?? 'none');
-  const sorted = target + order > 0;
+  const hasSort = target + order > 0;
   const bounds = [minModRevision, maxModRevision, minCreateRevision, maxCreateRevision];
   const hasBounds = bounds.some((bound) => bound !== 0);
-  writer.u8(packFlags(request.keysOnly, request.countOnly, request.serializable, sorted, hasBounds));
-  if (sorted) writer.u8(target).u8(order);
+  writer.u8(packFlags(request.keysOnly, request.countOnly, request.serializable, hasSort, hasBounds));
+  if (hasSort) writer.u8(target).u8(order);
   if (hasBounds) for (const bound of bounds) writer.int(bound);
 }
 
@@ -94,16 +94,16 @@ function readRange(reader: ByteReader): RangeRequest {
     serializable: (flagBits & 4) > 0,
   };
   if (flagBits < 8) return request;
-  const sort =
+  const sortFields =
     (flagBits & 8) === 0
       ? {}
       : { sortTarget: enumValue(sortTargets, reader.u8()), sortOrder: enumValue(sortOrders, reader.u8()) };
-  if ((flagBits & 16) === 0) return { ...request, ...sort };
+  if ((flagBits & 16) === 0) return { ...request, ...sortFields };
   const minModRevision = reader.int();
   const maxModRevision = reader.int();
   const minCreateRevision = reader.int();
   const maxCreateRevision = reader.int();
-  return { ...request, ...sort, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision };
+  return { ...request, ...sortFields, minModRevision, maxModRevision, minCreateRevision, maxCreateRevision };
 }
 
 function writeOperation(writer: ByteWriter, operation: Operation): void {
@@ -194,7 +194,7 @@ export function encodeTxn(request: TxnRequest): Uint8Array {
 
 export function decodeTxn(bytes: Uint8Array): TxnRequest {
   const reader = new ByteReader(bytes);
-  return whole(reader, readTxn(reader, 0));
+  return requireFullyRead(reader, readTxn(reader, 0));
 }
 
 export function encodeRange(request: RangeRequest): Uint8Array {
@@ -205,7 +205,7 @@ export function encodeRange(request: RangeRequest): Uint8Array {
 
 export function decodeRange(bytes: Uint8Array): RangeRequest {
   const reader = new ByteReader(bytes);
-  return whole(reader, readRange(reader));
+  return requireFullyRead(reader, readRange(reader));
 }
 
 export function encodeWatch(request: WatchRequest): Uint8Array {
@@ -226,7 +226,7 @@ export function decodeWatch(bytes: Uint8Array): WatchRequest {
   const filters: ('noPut' | 'noDelete')[] = [];
   if ((flagBits & 8) > 0) filters.push('noPut');
   if ((flagBits & 16) > 0) filters.push('noDelete');
-  return whole(reader, {
+  return requireFullyRead(reader, {
     ...range,
     startRevision,
     prevKv: (flagBits & 1) > 0,
@@ -321,7 +321,7 @@ export function encodeTxnResponse(response: TxnResponse): Uint8Array {
 
 export function decodeTxnResponse(bytes: Uint8Array): TxnResponse {
   const reader = new ByteReader(bytes);
-  return whole(reader, {
+  return requireFullyRead(reader, {
     header: readHeader(reader),
     succeeded: reader.flags(1) === 1,
     responses: readList(reader, () => readOperationResponse(reader)),
@@ -338,7 +338,7 @@ export function encodeRangeResponse(response: RangeResponse): Uint8Array {
 
 export function decodeRangeResponse(bytes: Uint8Array): RangeResponse {
   const reader = new ByteReader(bytes);
-  return whole(reader, {
+  return requireFullyRead(reader, {
     header: readHeader(reader),
     kvs: readList(reader, readKeyValue),
     more: reader.flags(1) === 1,
@@ -370,7 +370,7 @@ export function decodeWatchResponse(bytes: Uint8Array): WatchResponse {
   const reader = new ByteReader(bytes);
   const header = readHeader(reader);
   const fragment = reader.flags(1) === 1;
-  return whole(reader, { header, events: readList(reader, readEvent), ...(fragment ? { fragment } : {}) });
+  return requireFullyRead(reader, { header, events: readList(reader, readEvent), ...(fragment ? { fragment } : {}) });
 }
 
 /** Approximate size of an event on the wire, for limits. */
@@ -381,7 +381,7 @@ export function eventBytes({ kv, prevKv }: StoreEvent): number {
 }
 
 /** Returns the decoded value, or throws BytesError if the reader has bytes left over. */
-export function whole<T>(reader: ByteReader, value: T): T {
+export function requireFullyRead<T>(reader: ByteReader, value: T): T {
   if (!reader.done) throw new BytesError('bytes left over');
   return value;
 }

@@ -5,21 +5,21 @@ import { WireError, type WireErrorCode } from '@kubelab/wire';
 import { StoreError, type StoreErrorCode } from './contract.js';
 
 interface ErrorDefinition {
-  readonly wire: WireErrorCode;
+  readonly wireCode: WireErrorCode;
   readonly text: string;
   /** The request was certainly not executed, and a retry may succeed. */
   readonly retryable: boolean;
 }
 
-function defineError(wire: WireErrorCode, text: string, retryable = false): ErrorDefinition {
-  return { wire, text: `etcdserver: ${text}`, retryable };
+function defineError(wireCode: WireErrorCode, text: string, retryable = false): ErrorDefinition {
+  return { wireCode, text: `etcdserver: ${text}`, retryable };
 }
 
 /**
  * Each store error with its wire code (etcd's gRPC code) and its text (from
  * etcd's api/v3rpc/rpctypes/error.go).
  */
-const table: Readonly<Record<StoreErrorCode, ErrorDefinition>> = {
+const errorsByCode: Readonly<Record<StoreErrorCode, ErrorDefinition>> = {
   compacted: defineError('outOfRange', 'mvcc: required revision has been compacted'),
   futureRevision: defineError('outOfRange', 'mvcc: required revision is a future revision'),
   tooManyOperations: defineError('invalidArgument', 'too many operations in txn request'),
@@ -72,7 +72,7 @@ export function storeError(
   code: StoreErrorCode,
   options: { detail?: string; compactRevision?: number; mayHaveExecuted?: boolean; cause?: unknown } = {},
 ): StoreError {
-  const { text, retryable } = table[code];
+  const { text, retryable } = errorsByCode[code];
   const { detail, ...errorOptions } = options;
   return new StoreError(code, detail === undefined ? text : `${text}: ${detail}`, { retryable, ...errorOptions });
 }
@@ -91,7 +91,7 @@ export function toWireError(error: StoreError, leader?: string): WireError {
   if (error.compactRevision !== undefined) details.compactRevision = error.compactRevision;
   if (leader !== undefined) details.leader = leader;
   const { retryable, mayHaveExecuted } = error;
-  return new WireError(table[error.code].wire, error.message, { retryable, mayHaveExecuted, details });
+  return new WireError(errorsByCode[error.code].wireCode, error.message, { retryable, mayHaveExecuted, details });
 }
 
 export function fromWireError(error: WireError): StoreError {
@@ -123,5 +123,5 @@ function inferStoreCode({ code, mayHaveExecuted }: WireError): StoreErrorCode {
 }
 
 function isStoreCode(value: unknown): value is StoreErrorCode {
-  return typeof value === 'string' && Object.hasOwn(table, value);
+  return typeof value === 'string' && Object.hasOwn(errorsByCode, value);
 }

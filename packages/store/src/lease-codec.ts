@@ -1,5 +1,5 @@
 import { ByteReader, ByteWriter } from '@kubelab/wire';
-import { readHeader, whole, writeHeader } from './codec.js';
+import { readHeader, requireFullyRead, writeHeader } from './codec.js';
 import type {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -18,7 +18,7 @@ export function encodeLeaseGrant({ id, ttl }: LeaseGrantRequest): Uint8Array {
 
 export function decodeLeaseGrant(bytes: Uint8Array): LeaseGrantRequest {
   const reader = new ByteReader(bytes);
-  return whole(reader, { id: reader.bigUint(), ttl: reader.uint() });
+  return requireFullyRead(reader, { id: reader.bigUint(), ttl: reader.uint() });
 }
 
 export function encodeLeaseGrantResponse({ header, id, ttl }: LeaseGrantResponse): Uint8Array {
@@ -29,7 +29,7 @@ export function encodeLeaseGrantResponse({ header, id, ttl }: LeaseGrantResponse
 
 export function decodeLeaseGrantResponse(bytes: Uint8Array): LeaseGrantResponse {
   const reader = new ByteReader(bytes);
-  return whole(reader, { header: readHeader(reader), id: reader.bigUint(), ttl: reader.uint() });
+  return requireFullyRead(reader, { header: readHeader(reader), id: reader.bigUint(), ttl: reader.uint() });
 }
 
 /** `keys` is only used by time-to-live requests. */
@@ -42,7 +42,7 @@ export function encodeLeaseId(id: LeaseId, includeKeys = false): Uint8Array {
 
 export function decodeLeaseId(bytes: Uint8Array): { readonly id: LeaseId; readonly keys: boolean } {
   const reader = new ByteReader(bytes);
-  return whole(reader, { id: reader.bigUint(), keys: reader.flags(1) === 1 });
+  return requireFullyRead(reader, { id: reader.bigUint(), keys: reader.flags(1) === 1 });
 }
 
 /** An absent lease has ttl -1. Numbers are unsigned, so ttl + 1 is written. */
@@ -60,7 +60,7 @@ export function encodeTimeToLiveResponse(response: LeaseTimeToLiveResponse): Uin
 
 export function decodeTimeToLiveResponse(bytes: Uint8Array): LeaseTimeToLiveResponse {
   const reader = new ByteReader(bytes);
-  return whole(reader, {
+  return requireFullyRead(reader, {
     header: readHeader(reader),
     id: reader.bigUint(),
     ttl: reader.uint() - 1,
@@ -79,7 +79,7 @@ export function encodeLeasesResponse(response: LeaseLeasesResponse): Uint8Array 
 
 export function decodeLeasesResponse(bytes: Uint8Array): LeaseLeasesResponse {
   const reader = new ByteReader(bytes);
-  return whole(reader, {
+  return requireFullyRead(reader, {
     header: readHeader(reader),
     ids: Array.from({ length: reader.count() }, () => reader.bigUint()),
   });

@@ -35,9 +35,9 @@ export class Member {
   /** The member's name, learned when it connects. */
   #name: string | undefined;
   /** Start of the current attempt to connect. */
-  #tryingSinceMs: number | undefined;
+  #connectingSinceMs: number | undefined;
   /** Number of requests that wait for a response. */
-  underWay = 0;
+  pendingRequests = 0;
   #isRetired = false;
 
   constructor(address: Address, dial: (address: Address) => WireClient) {
@@ -63,7 +63,7 @@ export class Member {
     const client = this.#client;
     if (client?.connected !== true) return false;
     this.#name = client.server;
-    this.#tryingSinceMs = undefined;
+    this.#connectingSinceMs = undefined;
     return true;
   }
 
@@ -79,16 +79,16 @@ export class Member {
    */
   isConnecting(nowMs: number): boolean {
     if (this.#client === undefined || this.#client.dialFailures > 0) return false;
-    this.#tryingSinceMs ??= nowMs;
-    return nowMs - this.#tryingSinceMs < responseTimeoutMs;
+    this.#connectingSinceMs ??= nowMs;
+    return nowMs - this.#connectingSinceMs < responseTimeoutMs;
   }
 
   /** Stops connecting to a member that cannot be reached. The next dial() starts again. */
   stopDialing(): void {
-    if (this.#client === undefined || this.connected || this.underWay > 0) return;
+    if (this.#client === undefined || this.connected || this.pendingRequests > 0) return;
     void this.#client.close();
     this.#client = undefined;
-    this.#tryingSinceMs = undefined;
+    this.#connectingSinceMs = undefined;
   }
 
   /**
@@ -101,7 +101,7 @@ export class Member {
   }
 
   closeIfRetired(): void {
-    if (this.#isRetired && this.underWay === 0) void this.close();
+    if (this.#isRetired && this.pendingRequests === 0) void this.close();
   }
 
   async close(): Promise<void> {
@@ -118,7 +118,7 @@ export class Member {
 export class Members {
   readonly #world: MembersWorld;
   readonly #dial: (address: Address) => WireClient;
-  readonly #stopFollowing: () => void;
+  readonly #unsubscribe: () => void;
   #members: readonly Member[];
   #homeIndex: number;
   /** The leader's name, as another member reported it. */
@@ -129,7 +129,7 @@ export class Members {
    */
   #isForwarding = false;
   /** A leader that could not be reached. It is not followed again before `untilMs`. */
-  #unreachable: { readonly leader: string; readonly untilMs: number } | undefined;
+  #unreachableLeader: { readonly leader: string; readonly untilMs: number } | undefined;
   #closed = false;
 
   constructor(
@@ -145,7 +145,7 @@ export class Members {
     this.#homeIndex = world.random.int(addresses.length);
     this.#memberAt(this.#homeIndex).dial();
     this.#dial = dial;
-    this.#stopFollowing = onChange(configuredAddresses, (newAddresses) => this.#replaceMembers(newAddresses));
+    this.#unsubscribe = onChange(configuredAddresses, (newAddresses) => this.#replaceMembers(newAddresses));
   }
 
   /**
@@ -162,7 +162,7 @@ export class Members {
     const homeIndex = this.#members.indexOf(home);
     this.#homeIndex = homeIndex >= 0 ? homeIndex : this.#world.random.int(addresses.length);
     // The leader that could not be found may be among the new members.
-    this.#unreachable = undefined;
+    this.#unreachableLeader = undefined;
   }
 
   /**
@@ -214,7 +214,7 @@ export class Members {
   recordFailure(member: Member, error: WireError, failingMs: number): void {
     // The member is overloaded, or this client read too slowly. Another member would not help.
     if (error.code === 'resourceExhausted' || (error.code === 'deadlineExceeded' && isUsable(member))) return;
-    const { leader, store } = error.details;
+    const { leader, store: storeErrorCode } = error.details;
     if (typeof leader === 'string' && leader !== '' && member.hasName(leader) !== true) {
       this.#leaderName = leader;
       this.#isForwarding = false;
@@ -222,7 +222,7 @@ export class Members {
     }
     if (this.#leaderName !== undefined && member.hasName(this.#leaderName) === true) this.#leaderName = undefined;
     if (this.#memberAt(this.#homeIndex) !== member) return;
-    const isResponsive = store !== undefined;
+    const isResponsive = storeErrorCode !== undefined;
     // During an election no member knows a leader, so stay with a responsive member for a while.
     if (isResponsive && failingMs < responseTimeoutMs) return;
     const fallback = isResponsive
@@ -235,7 +235,7 @@ export class Members {
   recordResponse(member: Member, head: unknown): void {
     const { leader } = propertiesOf(head);
     if (typeof leader !== 'string' || leader === '' || leader === this.#leaderName) return;
-    const unreachableLeader = this.#unreachable;
+    const unreachableLeader = this.#unreachableLeader;
     if (unreachableLeader?.leader === leader && this.#world.clock.monotonicMs() < unreachableLeader.untilMs) return;
     if (member.hasName(leader) === true) return;
     this.#leaderName = leader;
@@ -244,7 +244,7 @@ export class Members {
 
   async close(): Promise<void> {
     this.#closed = true;
-    this.#stopFollowing();
+    this.#unsubscribe();
     await Promise.all(this.#members.map((member) => member.close()));
   }
 
@@ -303,7 +303,7 @@ export class Members {
       if (this.#keepConnecting(member, nowMs)) return 'wait';
     }
     // The leader is gone, or no configured member has its name. The other members will report the new leader.
-    this.#unreachable = { leader, untilMs: nowMs + avoidLeaderMs };
+    this.#unreachableLeader = { leader, untilMs: nowMs + avoidLeaderMs };
     this.#leaderName = undefined;
     return undefined;
   }

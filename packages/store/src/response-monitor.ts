@@ -1,11 +1,11 @@
 /** Detects a peer that has stopped responding to requests. Times come from a monotonic clock. */
 export class ResponseMonitor {
   /** Pending requests with the times when they were sent, oldest first. */
-  readonly #pendingRequests = new Set<{ readonly sinceMs: number }>();
+  readonly #pendingRequests = new Set<{ readonly sentAtMs: number }>();
   #respondedAtMs = 0;
 
   /** The number of pending requests. */
-  get underWay(): number {
+  get pendingCount(): number {
     return this.#pendingRequests.size;
   }
 
@@ -15,7 +15,7 @@ export class ResponseMonitor {
    */
   isUnresponsive(nowMs: number, longerThanMs: number): boolean {
     const [oldestRequest] = this.#pendingRequests;
-    return oldestRequest !== undefined && nowMs - Math.max(oldestRequest.sinceMs, this.#respondedAtMs) > longerThanMs;
+    return oldestRequest !== undefined && nowMs - Math.max(oldestRequest.sentAtMs, this.#respondedAtMs) > longerThanMs;
   }
 
   /**
@@ -23,7 +23,7 @@ export class ResponseMonitor {
    * or undefined if there was none.
    */
   trackRequest(nowMs: number): (respondedAtMs: number | undefined) => void {
-    const request = { sinceMs: nowMs };
+    const request = { sentAtMs: nowMs };
     this.#pendingRequests.add(request);
     return (respondedAtMs) => {
       this.#pendingRequests.delete(request);

@@ -83,12 +83,12 @@ function toReadable(part: unknown): unknown {
   const displayField = (name: string, field: unknown) => {
     if (!(field instanceof Uint8Array)) return toReadable(field);
     if (name === 'key' || name === 'rangeEnd') return decoder.decode(field);
-    return name === 'value' ? storedObject(key, field) : hiddenPlaceholder;
+    return name === 'value' ? decodeStoredObject(key, field) : hiddenPlaceholder;
   };
   return Object.fromEntries(Object.entries(part).map(([name, field]) => [name, displayField(name, field)]));
 }
 
-function storedObject(key: string, value: Uint8Array): unknown {
+function decodeStoredObject(key: string, value: Uint8Array): unknown {
   const [, group, resource] = objectKeyPattern.exec(key) ?? [];
   if (group === undefined || resource === undefined) return hiddenPlaceholder;
   return decodeForDisplay(value, (object) =>

@@ -108,8 +108,8 @@ t.test('errors keep their type on the way to the client', async (t) => {
   });
   await t.rejects(store.compact(header.revision), { code: 'compacted' });
   await t.rejects(put('/e', '3', 12345n), { code: 'leaseNotFound' });
-  const twice = { type: 'put', key: toBytes('/e'), value: toBytes('x') } as const;
-  await t.rejects(store.txn({ compare: [], success: [twice, twice], failure: [] }), { code: 'duplicateKey' });
+  const duplicatePut = { type: 'put', key: toBytes('/e'), value: toBytes('x') } as const;
+  await t.rejects(store.txn({ compare: [], success: [duplicatePut, duplicatePut], failure: [] }), { code: 'duplicateKey' });
   await t.rejects(put('/e', 'x'.repeat(1_600_000)), { code: 'requestTooLarge' });
   await t.rejects(store.range({ key: toBytes('') }), { code: 'invalidArgument' });
 });
@@ -268,13 +268,13 @@ t.test('status() describes the member that responds', async (t) => {
 t.test(
   'if all members are down, calls fail at their deadline; after close() they fail at once',
   async (t) => {
-    const unreachable = connectEtcd({ world }, { endpoints: [{ host: '127.0.0.1', port: 1 }], plain: true });
-    await t.rejects(unreachable.range({ key: toBytes('k') }, { deadlineMs: 100 }), { code: 'timeout' });
+    const unreachableStore = connectEtcd({ world }, { endpoints: [{ host: '127.0.0.1', port: 1 }], plain: true });
+    await t.rejects(unreachableStore.range({ key: toBytes('k') }, { deadlineMs: 100 }), { code: 'timeout' });
     const operation = { type: 'put', key: toBytes('k'), value: toBytes('v') } as const;
-    const write = unreachable.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 100 });
+    const write = unreachableStore.txn({ compare: [], success: [operation], failure: [] }, { deadlineMs: 100 });
     await t.rejects(write, { code: 'timeout', mayHaveExecuted: false });
-    await unreachable.close();
-    await t.rejects(unreachable.status(), { code: 'unavailable' });
+    await unreachableStore.close();
+    await t.rejects(unreachableStore.status(), { code: 'unavailable' });
   },
 );
 

@@ -17,7 +17,7 @@ const toText = (value: Uint8Array | undefined) => Buffer.from(value ?? []).toStr
 
 let etcd: EtcdCluster;
 let store: Store;
-const stores: Store[] = [];
+const openClients: Store[] = [];
 const untrustedClients: Store[] = [];
 
 async function issueTlsFiles(directory: string, name: string, hosts = ['127.0.0.1', 'localhost']) {
@@ -31,7 +31,7 @@ async function issueTlsFiles(directory: string, name: string, hosts = ['127.0.0.
 
 function connect(options: Parameters<typeof connectEtcd>[1]): Store {
   const client = connectEtcd({ world }, options);
-  stores.push(client);
+  openClients.push(client);
   return client;
 }
 
@@ -42,12 +42,12 @@ t.before(async () => {
   etcd = await startEtcd({ memberCount: 3, tls: await issueTlsFiles(`${directory}/pki`, 'etcd') });
   const tls = await loadTls(world, await issueTlsFiles(`${directory}/pki`, 'apiserver'));
   store = connect({ endpoints: etcd.endpoints, tls });
-  const untrusted = await loadTls(world, await issueTlsFiles(`${directory}/other`, 'stranger'));
-  untrustedClients.push(connect({ endpoints: etcd.endpoints, tls: untrusted }));
-  untrustedClients.push(connect({ endpoints: etcd.endpoints, tls: { ...untrusted, caPem: tls.caPem } }));
+  const untrustedTls = await loadTls(world, await issueTlsFiles(`${directory}/other`, 'stranger'));
+  untrustedClients.push(connect({ endpoints: etcd.endpoints, tls: untrustedTls }));
+  untrustedClients.push(connect({ endpoints: etcd.endpoints, tls: { ...untrustedTls, caPem: tls.caPem } }));
 });
 t.teardown(async () => {
-  await Promise.all(stores.map((client) => client.close()));
+  await Promise.all(openClients.map((client) => client.close()));
   await etcd.stop();
 });
 
@@ -82,8 +82,8 @@ async function issueClientTls() {
 }
 
 t.test('clients without a certificate of the CA, and servers of another CA, are refused', async (t) => {
-  for (const untrusted of untrustedClients)
-    await t.rejects(untrusted.range({ key: toBytes('k') }, { deadlineMs: 300 }), {
+  for (const untrustedClient of untrustedClients)
+    await t.rejects(untrustedClient.range({ key: toBytes('k') }, { deadlineMs: 300 }), {
       code: 'timeout',
       mayHaveExecuted: false,
     });
@@ -93,20 +93,20 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
   const watch = store.watch({ key: toBytes('/f/'), rangeEnd: prefixEnd(toBytes('/f/')) });
   const responses = watch[Symbol.asyncIterator]();
   const firstResult = await responses.next();
-  const started: WatchResponse | undefined = firstResult.value;
-  let written = 0;
-  let stop = false;
+  const initialResponse: WatchResponse | undefined = firstResult.value;
+  let writeCount = 0;
+  let shouldStop = false;
   let slowestMs = 0;
   const writer = (async () => {
-    while (!stop) {
-      const sinceMs = world.clock.monotonicMs();
-      await put(`/f/${written}`, String(written));
-      written += 1;
-      slowestMs = Math.max(slowestMs, world.clock.monotonicMs() - sinceMs);
+    while (!shouldStop) {
+      const startedAtMs = world.clock.monotonicMs();
+      await put(`/f/${writeCount}`, String(writeCount));
+      writeCount += 1;
+      slowestMs = Math.max(slowestMs, world.clock.monotonicMs() - startedAtMs);
     }
   })();
   const watchedValues: string[] = [];
-  const revisions: number[] = [started?.header.revision ?? 0];
+  const revisions: number[] = [initialResponse?.header.revision ?? 0];
   const reader = (async () => {
     for (;;) {
       const next = await responses.next();
@@ -119,39 +119,39 @@ t.test('members are killed and restarted: no event is lost, repeated or out of o
   })();
   const leader = await findLeader(etcd);
   await leader.kill();
-  const targetWriteCount = written + 20;
-  while (written < targetWriteCount) await world.timers.sleep(20);
+  const targetWriteCount = writeCount + 20;
+  while (writeCount < targetWriteCount) await world.timers.sleep(20);
   await leader.start();
   for (const member of etcd.members.filter((candidate) => candidate !== leader)) {
     await member.kill();
     await world.timers.sleep(50);
     await member.start();
   }
-  stop = true;
+  shouldStop = true;
   await writer;
-  while (watchedValues.length < written) await world.timers.sleep(20);
+  while (watchedValues.length < writeCount) await world.timers.sleep(20);
   await world.timers.sleep(50);
   watch.close();
   await reader;
   t.strictSame(
     watchedValues,
-    Array.from({ length: written }, (_, index) => String(index)),
+    Array.from({ length: writeCount }, (_, index) => String(index)),
   );
   t.strictSame(
     revisions,
     [...revisions].sort((a, b) => a - b),
   );
   t.equal(new Set(revisions).size, revisions.length);
-  t.comment(`${written} writes, the slowest took ${Math.round(slowestMs)} ms`);
+  t.comment(`${writeCount} writes, the slowest took ${Math.round(slowestMs)} ms`);
 });
 
-t.test('a server is refused if its certificate has another name', async (sub) => {
+t.test('a server is refused if its certificate has another name', async (subtest) => {
   const misnamedServer = await startEtcd({
     tls: await issueTlsFiles(`${t.testdirName}/pki`, 'misnamed', ['elsewhere']),
   });
-  sub.teardown(() => misnamedServer.stop());
+  subtest.teardown(() => misnamedServer.stop());
   const client = connect({ endpoints: misnamedServer.endpoints, tls: await issueClientTls() });
-  await sub.rejects(client.range({ key: toBytes('k') }, { deadlineMs: 2_000 }), {
+  await subtest.rejects(client.range({ key: toBytes('k') }, { deadlineMs: 2_000 }), {
     message: /altnames|cert's list/,
   });
 });

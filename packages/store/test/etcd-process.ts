@@ -35,7 +35,7 @@ export async function startEtcd({ memberCount = 1, tls }: EtcdClusterOptions = {
   const ports = await findFreePorts(2 * memberCount);
   const peerUrls = ports.slice(memberCount).map((port) => `http://127.0.0.1:${port}`);
   const initialCluster = peerUrls.map((url, index) => `m${index}=${url}`).join(',');
-  const security =
+  const tlsArgs =
     tls === undefined
       ? []
       : [
@@ -44,7 +44,7 @@ export async function startEtcd({ memberCount = 1, tls }: EtcdClusterOptions = {
           ['--trusted-ca-file', tls.caFile],
           ['--client-cert-auth=true'],
         ];
-  const started = ports.slice(0, memberCount).map((port, index) => {
+  const etcdMembers = ports.slice(0, memberCount).map((port, index) => {
     const clientUrl = `${tls === undefined ? 'http' : 'https'}://127.0.0.1:${port}`;
     const peerUrl = peerUrls[index] ?? '';
     const args = [
@@ -58,21 +58,21 @@ export async function startEtcd({ memberCount = 1, tls }: EtcdClusterOptions = {
       ['--heartbeat-interval', '50'],
       ['--election-timeout', '500'],
       ['--unsafe-no-fsync=true'],
-      ...security,
+      ...tlsArgs,
     ];
     return new Member({ host: '127.0.0.1', port }, args.flat());
   });
   const stop = async () => {
-    await Promise.all(started.map((member) => member.kill()));
+    await Promise.all(etcdMembers.map((member) => member.kill()));
     await rm(directory, { recursive: true, force: true });
   };
   try {
-    await Promise.all(started.map((member) => member.start()));
+    await Promise.all(etcdMembers.map((member) => member.start()));
   } catch (error) {
     await stop();
     throw error;
   }
-  return { endpoints: started.map(({ clientAddress }) => clientAddress), members: started, stop };
+  return { endpoints: etcdMembers.map(({ clientAddress }) => clientAddress), members: etcdMembers, stop };
 }
 
 class Member implements EtcdMember {

@@ -65,8 +65,8 @@ const defaultServer: FakeServer = {
 };
 
 /** Opens a watch whose streams each send the responses of one script, then nothing. */
-function scriptedWatch(request: WatchRequest, scripts: readonly StreamScript[], server: FakeServer = defaultServer) {
-  const sent: unknown[] = [];
+function openScriptedWatch(request: WatchRequest, scripts: readonly StreamScript[], server: FakeServer = defaultServer) {
+  const sentRequests: unknown[] = [];
   let streamCount = 0;
   const watch: EtcdWatch = new EtcdWatch(world, request, {
     open: async () => {
@@ -78,7 +78,7 @@ function scriptedWatch(request: WatchRequest, scripts: readonly StreamScript[], 
       });
       cancellation.catch(() => undefined);
       const stream = {
-        send: (message: unknown) => void sent.push(message),
+        send: (message: unknown) => void sentRequests.push(message),
         cancel: () => cancel(new GrpcError({ code: grpcCodes.canceled, details: 'canceled' })),
         responses: (async function* () {
           for (const response of script?.responses ?? []) {
@@ -95,14 +95,14 @@ function scriptedWatch(request: WatchRequest, scripts: readonly StreamScript[], 
     onClose: () => undefined,
     signal: undefined,
   });
-  return { watch, sent, responses: watch[Symbol.asyncIterator]() };
+  return { watch, sentRequests, responses: watch[Symbol.asyncIterator]() };
 }
 
 /**
  * Reads `count` responses and formats each as "HEADER_REVISION: TYPE KEY@MOD_REVISION, ...". A progress
  * notification has no events, as in "9: ".
  */
-async function take(responses: AsyncIterator<WatchResponse>, count: number): Promise<string[]> {
+async function readResponses(responses: AsyncIterator<WatchResponse>, count: number): Promise<string[]> {
   const lines: string[] = [];
   for (let at = 0; at < count; at += 1) {
     const { value } = await responses.next();
@@ -118,7 +118,7 @@ const watchAllKeys = { key: toBytes('/'), rangeEnd: prefixEnd(toBytes('/')), sta
 
 t.test('if a stream breaks between the fragments of a revision, each event is delivered once', async (t) => {
   const fragmentedEvents = ['a', 'b', 'c', 'd'].map((key) => putEvent(`/${key}`, 6));
-  const { responses, sent, watch } = scriptedWatch({ ...watchAllKeys, fragment: true }, [
+  const { responses, sentRequests, watch } = openScriptedWatch({ ...watchAllKeys, fragment: true }, [
     {
       responses: [
         watchReply(9, { created: true }),
@@ -143,7 +143,7 @@ t.test('if a stream breaks between the fragments of a revision, each event is de
       ],
     },
   ]);
-  t.strictSame(await take(responses, 6), [
+  t.strictSame(await readResponses(responses, 6), [
     '5: put /x@5, put /a@6',
     '5: put /b@6',
     '5: ',
@@ -152,19 +152,19 @@ t.test('if a stream breaks between the fragments of a revision, each event is de
     '8: put /z@8',
   ]);
   t.strictSame(
-    sent.map((message) => valueAt(message, 'create', 'startRevision')),
+    sentRequests.map((message) => valueAt(message, 'create', 'startRevision')),
     [5, 6, 6],
   );
   watch.close();
 });
 
 t.test('an early progress request is sent once, after the server has created the watch', async (t) => {
-  const { responses, sent, watch } = scriptedWatch(watchAllKeys, [
+  const { responses, sentRequests, watch } = openScriptedWatch(watchAllKeys, [
     { responses: [watchReply(9, { created: true }), watchReply(9, { watchId: -1 })] },
   ]);
   watch.requestProgress();
-  t.strictSame(await take(responses, 1), ['9: ']);
-  t.strictSame(sent.slice(1), [{ progress: {} }]);
+  t.strictSame(await readResponses(responses, 1), ['9: ']);
+  t.strictSame(sentRequests.slice(1), [{ progress: {} }]);
   watch.close();
 });
 
@@ -205,7 +205,7 @@ t.test('a progress notification from an old etcd is ignored if it overtakes even
     [8, '/b', true],
   ]);
   const progressReply = (revision: number) => watchReply(revision, { watchId: -1 });
-  const { responses, watch } = scriptedWatch(
+  const { responses, watch } = openScriptedWatch(
     watchAllKeys,
     [
       {
@@ -227,7 +227,7 @@ t.test('a progress notification from an old etcd is ignored if it overtakes even
     ],
     oldServer,
   );
-  t.strictSame(await take(responses, 8), [
+  t.strictSame(await readResponses(responses, 8), [
     '4: ',
     '6: put /b@5, put /other@6',
     '6: ',
@@ -242,7 +242,7 @@ t.test('a progress notification from an old etcd is ignored if it overtakes even
 
 t.test('a watch ends if the progress of an old server can no longer be checked', async (t) => {
   const compactedServer = { version: '3.5.7', range: () => Promise.reject(storeError('compacted')) };
-  const { responses } = scriptedWatch(
+  const { responses } = openScriptedWatch(
     watchAllKeys,
     [{ responses: [watchReply(8, { created: true }), watchReply(8, { watchId: -1 })] }],
     compactedServer,
@@ -262,15 +262,15 @@ t.test('compaction and denied permission end a watch, but a lost leader does not
     { responses: [watchReply(9, { created: true }), watchReply(9, { canceled: true, ...fields })] },
     { responses: [watchReply(9, { created: true }), watchReply(9, { events: [putEvent('/a', 9)] })] },
   ];
-  const compactedResponses = scriptedWatch(watchAllKeys, cancelScripts({ compactRevision: 7 })).responses;
+  const compactedResponses = openScriptedWatch(watchAllKeys, cancelScripts({ compactRevision: 7 })).responses;
   await t.rejects(compactedResponses.next(), { code: 'compacted', compactRevision: 7 });
-  const deniedResponses = scriptedWatch(
+  const deniedResponses = openScriptedWatch(
     watchAllKeys,
     cancelScripts({ cancelReason: 'rpc error: etcdserver: permission denied' }),
   ).responses;
   await t.rejects(deniedResponses.next(), { code: 'permissionDenied' });
-  const leaderlessWatch = scriptedWatch(watchAllKeys, cancelScripts({ cancelReason: 'etcdserver: no leader' }));
-  t.strictSame(await take(leaderlessWatch.responses, 1), ['9: put /a@9']);
+  const leaderlessWatch = openScriptedWatch(watchAllKeys, cancelScripts({ cancelReason: 'etcdserver: no leader' }));
+  t.strictSame(await readResponses(leaderlessWatch.responses, 1), ['9: put /a@9']);
   leaderlessWatch.watch.close();
 });
 
@@ -288,9 +288,9 @@ t.test('a paged read uses a single revision, and starts over if that revision is
     return { header: headerAt(revision - 1), kvs, more: keysInRange.length > kvs.length, count: keysInRange.length };
   };
   const range = { key: toBytes('/k/'), rangeEnd: prefixEnd(toBytes('/k/')) };
-  const whole = await readInPages(range, readRange);
+  const fullRange = await readInPages(range, readRange);
   t.strictSame(
-    [whole.kvs.length, whole.count, whole.more, whole.header.revision],
+    [fullRange.kvs.length, fullRange.count, fullRange.more, fullRange.header.revision],
     [25_000, 25_000, false, 10],
   );
   t.strictSame(
@@ -302,11 +302,11 @@ t.test('a paged read uses a single revision, and starts over if that revision is
     ],
   );
   t.strictSame(
-    whole.kvs.map(({ key }) => toText(key)),
+    fullRange.kvs.map(({ key }) => toText(key)),
     keys.map(toText),
   );
-  const some = await readInPages({ ...range, limit: 12_000 }, readRange);
-  t.strictSame([some.kvs.length, some.count, some.more], [12_000, 25_000, true]);
+  const limitedRange = await readInPages({ ...range, limit: 12_000 }, readRange);
+  t.strictSame([limitedRange.kvs.length, limitedRange.count, limitedRange.more], [12_000, 25_000, true]);
   failingRequestNumber = requests.length + 2;
   t.equal((await readInPages(range, readRange)).kvs.length, 25_000);
   failingRequestNumber = requests.length + 2;

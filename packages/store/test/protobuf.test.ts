@@ -94,9 +94,9 @@ t.test('a range request has the bytes that the protobuf specification prescribes
 });
 
 t.test('a response of etcd 3.4 is decoded, and encoded to the same bytes', async (t) => {
-  for (const [type, recordedHex] of recordedResponses) {
-    const decoded = type.decode(fromHex(recordedHex));
-    t.equal(hexOf(type.encode(decoded)), recordedHex.replaceAll(' ', ''));
+  for (const [codec, recordedHex] of recordedResponses) {
+    const decoded = codec.decode(fromHex(recordedHex));
+    t.equal(hexOf(codec.encode(decoded)), recordedHex.replaceAll(' ', ''));
   }
 });
 
@@ -126,8 +126,8 @@ t.test('numbers above 2^53: revisions are clamped to a safe integer, ids stay ex
 t.test('unknown fields are skipped, whatever their type', async (t) => {
   // 8a 01: field 17, bytes; 91 01: field 18, 64 bits; 9d 01: field 19, 32 bits; a0 01:
   // field 20, a varint of 10 bytes.
-  const unknown = '8a01 02 0102 9101 0102030405060708 9d01 01020304 a001 ffffffffffffffffff01';
-  t.equal(m.compactionRequest.decode(fromHex(`${unknown} 08 05 ${unknown}`)).revision, 5);
+  const unknownFields = '8a01 02 0102 9101 0102030405060708 9d01 01020304 a001 ffffffffffffffffff01';
+  t.equal(m.compactionRequest.decode(fromHex(`${unknownFields} 08 05 ${unknownFields}`)).revision, 5);
 });
 
 t.test('repeated numbers are read packed and unpacked, and written packed', async (t) => {
@@ -159,9 +159,9 @@ t.test('transactions nest', async (t) => {
 });
 
 t.test('invalid bytes are refused: incomplete, with wrong lengths, nested too deeply', async (t) => {
-  const whole = m.txnRequest.encode({ success: [{ put: { key: toBytes('key'), value: toBytes('value') } }] });
-  for (let end = 1; end < whole.byteLength; end += 1)
-    t.throws(() => m.txnRequest.decode(whole.subarray(0, end)), ProtobufError, `cut after ${end} bytes`);
+  const validBytes = m.txnRequest.encode({ success: [{ put: { key: toBytes('key'), value: toBytes('value') } }] });
+  for (let end = 1; end < validBytes.byteLength; end += 1)
+    t.throws(() => m.txnRequest.decode(validBytes.subarray(0, end)), ProtobufError, `cut after ${end} bytes`);
   t.throws(() => m.putRequest.decode(fromHex('0a ff ff ff ff 0f 61')), ProtobufError);
   t.throws(() => m.putRequest.decode(fromHex('0b 61')), ProtobufError, 'a group');
   t.throws(() => m.putRequest.decode(fromHex('08 01')), ProtobufError, 'a number where bytes belong');

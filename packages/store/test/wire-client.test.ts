@@ -21,7 +21,7 @@ const toBytes = (text: string) => Buffer.from(text);
 const putOperation = { type: 'put', key: toBytes('k'), value: toBytes('v') } as const;
 const writeRequest = { compare: [], success: [putOperation], failure: [] };
 
-function tlsOf(commonName: string): TlsMaterial {
+function fakeTls(commonName: string): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: [] } };
 }
 
@@ -58,7 +58,7 @@ class FakeCluster {
     const telemetry = silentTelemetry(world, 'etcd-raft', this.nameOf(host));
     const context = { world, telemetry, links: createLinks() };
     const address = { host, port };
-    await serveWire(context, { address, tls: tlsOf(host), services: [this.#createService(host)] });
+    await serveWire(context, { address, tls: fakeTls(host), services: [this.#createService(host)] });
   }
 
   #createService(host: string): WireService {
@@ -102,7 +102,7 @@ class FakeCluster {
     const telemetry = silentTelemetry(world, 'client', name);
     return connectStore(
       { world: { ...world, network }, telemetry, links: createLinks() },
-      { addresses, tls: tlsOf(name) },
+      { addresses, tls: fakeTls(name) },
     );
   }
 
@@ -130,10 +130,10 @@ class FakeCluster {
   }
 }
 
-async function timed(cluster: FakeCluster, call: () => Promise<unknown>): Promise<number> {
-  const sinceMs = cluster.simulation.nowMs;
+async function measureMs(cluster: FakeCluster, call: () => Promise<unknown>): Promise<number> {
+  const startedAtMs = cluster.simulation.nowMs;
   await call();
-  return cluster.simulation.nowMs - sinceMs;
+  return cluster.simulation.nowMs - startedAtMs;
 }
 
 const rangeRequest = { key: toBytes('k') };
@@ -178,7 +178,7 @@ t.test('if only the name of the leader is known, its address is found by asking 
     const cluster = new FakeCluster(seed, (host) => `member-${host}`);
     await cluster.run(async () => {
       const store = cluster.connectClient('client');
-      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 1_000);
+      t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 1_000);
       t.equal(new Set(cluster.dialedHosts).size, cluster.dialedHosts.length, 'no member is dialled twice');
       t.strictSame(cluster.servedBy, ['b']);
       await store.close();
@@ -196,10 +196,10 @@ t.test('a member forwards requests until the client is connected to the leader',
       const [initialMember = ''] = cluster.servedBy;
       // Connecting to the leader takes long, but no request waits for it.
       cluster.simulation.network.setFaults('client', 'b', { delayMs: initialMember === 'b' ? 0 : 200 });
-      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 100);
+      t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 100);
       const { timers } = cluster.simulation.world('other');
       for (let n = 0; n < 20; n += 1) {
-        t.ok((await timed(cluster, () => store.txn(writeRequest))) < 500);
+        t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 500);
         await timers.sleep(100);
       }
       t.strictSame(new Set(cluster.servedBy), new Set([initialMember, 'b']));
@@ -216,8 +216,8 @@ t.test('clients of an unreachable leader use members that forward to it', async 
     await cluster.run(async () => {
       cluster.blockLink('b', 'client');
       const store = cluster.connectClient('client');
-      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
-      for (let n = 0; n < 10; n += 1) t.ok((await timed(cluster, () => store.txn(writeRequest))) < 100);
+      t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 2_000);
+      for (let n = 0; n < 10; n += 1) t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 100);
       t.notOk(cluster.servedBy.includes('b'));
       await store.close();
     });
@@ -235,8 +235,8 @@ t.test('when its member dies, a client uses another within two seconds, and watc
       cluster.simulation.crash(initialMember);
       if (cluster.leader === initialMember) cluster.leader = hosts.find((host) => host !== initialMember);
       const nextResponse = watch.next();
-      t.ok((await timed(cluster, () => store.range(rangeRequest))) < 2_000);
-      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
+      t.ok((await measureMs(cluster, () => store.range(rangeRequest))) < 2_000);
+      t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 2_000);
       await nextResponse;
       t.not(cluster.servedBy.at(-1), initialMember);
       await store.close();
@@ -272,8 +272,8 @@ t.test('a client fails over from an unresponsive member within two seconds', asy
       if (cluster.leader === initialMember) cluster.leader = hosts.find((host) => host !== initialMember);
       cluster.blockLink(initialMember, 'client');
       const inFlightWrite = store.txn(writeRequest).catch((error: unknown) => error);
-      t.ok((await timed(cluster, () => store.range(rangeRequest))) < 2_000, 'a read is retried on another member');
-      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000, 'the next write goes elsewhere');
+      t.ok((await measureMs(cluster, () => store.range(rangeRequest))) < 2_000, 'a read is retried on another member');
+      t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 2_000, 'the next write goes elsewhere');
       const error = await inFlightWrite;
       t.ok(
         error instanceof StoreError && error.mayHaveExecuted,
@@ -292,8 +292,8 @@ t.test('a member that is unreachable from the start delays a client by less than
       cluster.blockLink('a', 'client');
       cluster.simulation.crash('b');
       const store = cluster.connectClient('client');
-      t.ok((await timed(cluster, () => store.range(rangeRequest))) < 2_000);
-      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
+      t.ok((await measureMs(cluster, () => store.range(rangeRequest))) < 2_000);
+      t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 2_000);
       await store.close();
     });
   }
@@ -312,7 +312,7 @@ t.test('a client waits out a short election, but fails over if its member stays 
       t.equal(cluster.dialedHosts.length, 1);
       cluster.partitionedHost = cluster.dialedHosts[0];
       cluster.leader = hosts.find((host) => host !== cluster.partitionedHost);
-      t.ok((await timed(cluster, () => store.txn(writeRequest))) < 2_000);
+      t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 2_000);
       t.equal(cluster.servedBy.at(-1), cluster.leader);
       await store.close();
     });
@@ -336,7 +336,7 @@ t.test('with all members down, calls fail at their deadline, and succeed after a
     const nextResponse = watch.next();
     await cluster.start('c');
     cluster.leader = 'c';
-    t.ok((await timed(cluster, () => store.txn(writeRequest))) < 5_000);
+    t.ok((await measureMs(cluster, () => store.txn(writeRequest))) < 5_000);
     await nextResponse;
     await store.close();
     await t.rejects(store.range(rangeRequest), { code: 'unavailable' });

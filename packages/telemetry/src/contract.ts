@@ -197,7 +197,7 @@ export interface Tracer {
    * Like newRootContext(), but always sampled. A component that acts on a failure uses this, so that the recovery is
    * always traced.
    */
-  sampledRoot(): Traceparent;
+  newSampledContext(): Traceparent;
   /** The time of spans and steps, in milliseconds since the epoch. Injected clock faults do not change it. */
   nowMs(): number;
   /** Records a step for incident reports. */

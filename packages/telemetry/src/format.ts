@@ -24,7 +24,7 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
   const extraFields = Object.entries(fields)
     .filter(([name]) => !standardFields.has(name))
     .map(([name, value]) => `${colourize(90, `${printable(name)}=`)}${formatValue(value)}`);
-  const trace =
+  const traceField =
     fields.traceId === undefined ? [] : [colourize(90, `trace=${printable(String(fields.traceId).slice(0, 8))}`)];
   const instance = printable(String(fields.instance)).padEnd(20);
   const parts = [
@@ -33,7 +33,7 @@ export function formatLogLine(line: string, options: { readonly colour: boolean 
     colourize(36, instance),
     printable(String(fields.msg ?? '')),
     ...extraFields,
-    ...trace,
+    ...traceField,
   ];
   return [parts.join(' '), ...formatErrorLines(fields.error)].join('\n');
 }

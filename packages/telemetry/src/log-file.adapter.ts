@@ -28,9 +28,9 @@ export class LogFile {
     const isFull = this.#bytesMax > 0 && this.#fileBytes > 0 && this.#fileBytes + bytes.length > this.#bytesMax;
     try {
       if (isFull) this.#rotate();
-      let written = 0;
-      while (written < bytes.length) written += writeSync(this.#fd, bytes, written);
-      this.#fileBytes += written;
+      let writtenBytes = 0;
+      while (writtenBytes < bytes.length) writtenBytes += writeSync(this.#fd, bytes, writtenBytes);
+      this.#fileBytes += writtenBytes;
     } catch {
       // If the disk is full or fails, log lines are lost. This cannot be reported anywhere, and the component
       // continues.

@@ -1,7 +1,7 @@
 import type { Clock } from '@kubelab/world';
 import type { MessageCollector, MessageListener, MessageRecord, ReadContent } from './contract.js';
 import { RecentRecords } from './recent-records.js';
-import { isTooLong, shortText } from './short-text.js';
+import { isTooLong, truncateText } from './short-text.js';
 
 export const messagesMaxDefault = 4_096;
 const bytesMax = 2 * 2 ** 20;
@@ -77,7 +77,7 @@ export function createMessageCollector(
 export function truncateMessage(message: MessageRecord): MessageRecord {
   const { from, to, kind, key, trace } = message;
   if (!(isTooLong(from) || isTooLong(to) || isTooLong(kind) || isTooLong(key) || isTooLong(trace))) return message;
-  const short = { from: shortText(from), to: shortText(to), kind: shortText(kind), key: shortText(key) };
+  const truncatedFields = { from: truncateText(from), to: truncateText(to), kind: truncateText(kind), key: truncateText(key) };
   // A valid trace context has a fixed length, so an overlong one is dropped.
-  return { ...message, ...short, trace: isTooLong(trace) ? undefined : trace };
+  return { ...message, ...truncatedFields, trace: isTooLong(trace) ? undefined : trace };
 }

@@ -62,9 +62,9 @@ export class Counter implements Metric {
     this.#series.clear();
   }
 
-  sum(selected?: RegExp): number {
+  sum(labelPattern?: RegExp): number {
     let sum = 0;
-    for (const [labels, { value }] of this.#series.all()) if (selected?.test(labels) ?? true) sum += value;
+    for (const [labels, { value }] of this.#series.all()) if (labelPattern?.test(labels) ?? true) sum += value;
     return sum;
   }
 
@@ -284,6 +284,6 @@ function joinLabels(labels: string, extraLabel: string): string {
 }
 
 function escapeLabelValue(value: string): string {
-  const short = value.length > valueLengthMax ? value.slice(0, valueLengthMax) : value;
-  return short.replace(/[\\"\n]/g, (character) => (character === '\n' ? '\\n' : `\\${character}`));
+  const truncatedValue = value.length > valueLengthMax ? value.slice(0, valueLengthMax) : value;
+  return truncatedValue.replace(/[\\"\n]/g, (character) => (character === '\n' ? '\\n' : `\\${character}`));
 }

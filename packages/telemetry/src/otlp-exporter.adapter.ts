@@ -35,7 +35,7 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
   let droppedCount = 0;
   let consecutiveFailures = 0;
   let timer: NodeJS.Timeout | undefined;
-  let sending: Promise<void> = Promise.resolve();
+  let pendingFlush: Promise<void> = Promise.resolve();
   // The name that OpenTelemetry's SDKs use for their own metric, as written by its Prometheus exporter.
   const exportedCounter = options.metrics.counter(
     'otel_sdk_exporter_span_exported_total',
@@ -70,19 +70,19 @@ export function exportSpans(options: ExporterOptions): { readonly dropped: numbe
     }
     return exportIntervalMs;
   };
-  const schedule = (delayMs: number) => {
+  const scheduleFlush = (delayMs: number) => {
     timer = setTimeout(() => {
-      sending = flush().then(schedule);
+      pendingFlush = flush().then(scheduleFlush);
     }, delayMs).unref();
   };
-  schedule(exportIntervalMs);
+  scheduleFlush(exportIntervalMs);
   return {
     get dropped() {
       return droppedCount;
     },
     stop: async () => {
       unsubscribe();
-      await sending;
+      await pendingFlush;
       clearTimeout(timer);
       await flush();
       if (queue.length > 0) countDropped(queue.splice(0).length, 'not_taken');
@@ -126,8 +126,8 @@ function toOtlpSpan(span: SpanRecord): object {
 
 /** A number cannot hold nanoseconds exactly, so whole milliseconds and the rest are converted separately. */
 function toNanoseconds(timeMs: number): string {
-  const whole = Math.floor(timeMs);
-  return String(BigInt(whole) * 1_000_000n + BigInt(Math.round((timeMs - whole) * 1e6)));
+  const wholeMs = Math.floor(timeMs);
+  return String(BigInt(wholeMs) * 1_000_000n + BigInt(Math.round((timeMs - wholeMs) * 1e6)));
 }
 
 function toOtlpAttributes(attributes: Readonly<Record<string, AttributeValue>>): object[] {

@@ -26,13 +26,13 @@ export function readExportSettings(
   const logInvalid = (message: string) => void log.error({}, `${message}; ${signal} are not exported`);
   if (readVariable('OTEL_SDK_DISABLED')?.toLowerCase() === 'true') return undefined;
   const prefix = `OTEL_EXPORTER_OTLP_${signal.toUpperCase()}`;
-  const selector = `OTEL_${signal.toUpperCase()}_EXPORTER`;
+  const exporterVariable = `OTEL_${signal.toUpperCase()}_EXPORTER`;
   const signalEndpoint = readVariable(`${prefix}_ENDPOINT`);
   const baseEndpoint = readVariable('OTEL_EXPORTER_OTLP_ENDPOINT');
   const hasEndpoint = signalEndpoint !== undefined || (signal === 'traces' && baseEndpoint !== undefined);
-  const exporters = readVariable(selector)?.toLowerCase() ?? (hasEndpoint ? 'otlp' : 'none');
+  const exporters = readVariable(exporterVariable)?.toLowerCase() ?? (hasEndpoint ? 'otlp' : 'none');
   if (exporters === 'none') return undefined;
-  if (!exporters.split(/\s*,\s*/).includes('otlp')) return logInvalid(`${selector} must be otlp or none`);
+  if (!exporters.split(/\s*,\s*/).includes('otlp')) return logInvalid(`${exporterVariable} must be otlp or none`);
   const url = signalEndpoint ?? `${(baseEndpoint ?? defaultEndpoint).replace(/\/+$/, '')}/v1/${signal}`;
   // The address is not logged, because it may have a password.
   if (!isHttpUrlWithoutLogin(url))
@@ -41,9 +41,9 @@ export function readExportSettings(
     signal === 'traces' ? 'http/json' : (readVariable(`${prefix}_PROTOCOL`)?.toLowerCase() ?? 'http/protobuf');
   if (protocol !== 'http/protobuf' && protocol !== 'http/json')
     return logInvalid(`${prefix}_PROTOCOL must be http/protobuf or http/json`);
-  const variable =
+  const headersVariable =
     readVariable(`${prefix}_HEADERS`) === undefined ? 'OTEL_EXPORTER_OTLP_HEADERS' : `${prefix}_HEADERS`;
-  return { url, protocol, headers: { variable, value: readVariable(variable) ?? '' } };
+  return { url, protocol, headers: { variable: headersVariable, value: readVariable(headersVariable) ?? '' } };
 }
 
 function isHttpUrlWithoutLogin(text: string): boolean {

@@ -11,17 +11,17 @@ export function registerProcessMetrics(metrics: Metrics): { stop(): void } {
   const gauge = (name: string, help: string) => metrics.gauge(name, help);
   const cpu = metrics.counter('process_cpu_seconds_total', 'User and system CPU time spent in seconds.');
   const residentBytes = gauge('process_resident_memory_bytes', 'Resident memory size in bytes.');
-  const started = gauge('process_start_time_seconds', 'Start of the process in seconds since the epoch.');
+  const startTime = gauge('process_start_time_seconds', 'Start of the process in seconds since the epoch.');
   const heapBytes = gauge('nodejs_heap_size_used_bytes', 'Used memory of the JavaScript heap.');
   const externalBytes = gauge('nodejs_external_memory_bytes', 'Memory of buffers outside of the heap.');
   const lagGauge = metrics.gauge('nodejs_eventloop_lag_seconds', 'Delay of the event loop.', ['quantile']);
-  const startedSeconds = Date.now() / 1000 - process.uptime();
+  const startedAtSeconds = Date.now() / 1000 - process.uptime();
   metrics.onCollect((isScrape) => {
     const { user, system } = process.cpuUsage();
     const memory = process.memoryUsage();
     cpu.set({}, (user + system) / 1e6);
     residentBytes.set({}, memory.rss);
-    started.set({}, startedSeconds);
+    startTime.set({}, startedAtSeconds);
     heapBytes.set({}, memory.heapUsed);
     externalBytes.set({}, memory.external);
     // Only scrapes start the measurement, because it wakes the process fifty times a second.
@@ -40,13 +40,13 @@ export function registerProcessMetrics(metrics: Metrics): { stop(): void } {
 function registerLinuxMetrics(metrics: Metrics): void {
   const openFds = metrics.gauge('process_open_fds', 'Open file descriptors.');
   const openFdsMax = metrics.gauge('process_max_fds', 'Limit of open file descriptors.');
-  const virtual = metrics.gauge('process_virtual_memory_bytes', 'Size of the address space.');
-  const virtualMax = metrics.gauge('process_virtual_memory_max_bytes', 'Limit of the address space.');
+  const virtualBytes = metrics.gauge('process_virtual_memory_bytes', 'Size of the address space.');
+  const virtualBytesMax = metrics.gauge('process_virtual_memory_max_bytes', 'Limit of the address space.');
   const receivedBytes = metrics.counter(
     'process_network_receive_bytes_total',
     'Bytes into the network namespace.',
   );
-  const sent = metrics.counter('process_network_transmit_bytes_total', 'Bytes out of the network namespace.');
+  const sentBytes = metrics.counter('process_network_transmit_bytes_total', 'Bytes out of the network namespace.');
   /** Returns the words after `prefix` in each line that begins with it. */
   const readProcRows = (file: string, prefix: string) => {
     const path = `/proc/self/${file}`;
@@ -61,10 +61,10 @@ function registerLinuxMetrics(metrics: Metrics): void {
     if (!isScrape) return;
     openFds.set({}, readdirSync('/proc/self/fd').length);
     openFdsMax.set({}, readLimit('Max open files'));
-    virtual.set({}, Number(readProcRows('status', 'VmSize:')[0]?.[0] ?? 0) * 1024);
-    virtualMax.set({}, readLimit('Max address space'));
+    virtualBytes.set({}, Number(readProcRows('status', 'VmSize:')[0]?.[0] ?? 0) * 1024);
+    virtualBytesMax.set({}, readLimit('Max address space'));
     const [counterNames = [], counterValues = []] = readProcRows('net/netstat', 'IpExt:');
     receivedBytes.set({}, Number(counterValues[counterNames.indexOf('InOctets')] ?? 0));
-    sent.set({}, Number(counterValues[counterNames.indexOf('OutOctets')] ?? 0));
+    sentBytes.set({}, Number(counterValues[counterNames.indexOf('OutOctets')] ?? 0));
   });
 }

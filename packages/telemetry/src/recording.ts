@@ -306,15 +306,15 @@ function parseHeader(value: unknown, line: number): RecordingHeader {
 function parseEntry(value: unknown, line: number): RecordingEntry {
   if (!isRecord(value) || typeof value.t !== 'number' || !Number.isFinite(value.t))
     throw new RecordingError(line, 'the field t is missing: milliseconds since the start');
-  const kinds = Object.keys(shapes).filter((kind) => kind in value);
+  const kinds = Object.keys(entryValidators).filter((kind) => kind in value);
   const [kind] = kinds;
   if (!isKind(kind) || kinds.length > 1)
     throw new RecordingError(
       line,
-      `besides t there must be exactly one of ${Object.keys(shapes).join(', ')}`,
+      `besides t there must be exactly one of ${Object.keys(entryValidators).join(', ')}`,
     );
-  const wrong = shapes[kind].wrong(value[kind]);
-  if (wrong !== '') throw new RecordingError(line, `${kind}${wrong}`);
+  const problem = entryValidators[kind].findError(value[kind]);
+  if (problem !== '') throw new RecordingError(line, `${kind}${problem}`);
   if (!isEntry(value, kind)) throw new RecordingError(line, `no ${kind}`);
   return value;
 }
@@ -325,7 +325,7 @@ function isEntry(value: object, kind: EntryKind): value is RecordingEntry {
 }
 
 function isKind(kind: string | undefined): kind is EntryKind {
-  return kind !== undefined && kind in shapes;
+  return kind !== undefined && kind in entryValidators;
 }
 
 /* ---------------------------------------------------------------- shapes */
@@ -391,13 +391,13 @@ const faultFields: FieldTypes = {
  * A validator for each kind of entry. It returns '' for a valid value, and otherwise text to append to the
  * field name, such as '.from: must be a string'.
  */
-const shapes: Readonly<Record<EntryKind, { readonly wrong: (value: unknown) => string }>> = {
-  message: { wrong: (value) => validateFields(value, messageFields) },
-  status: { wrong: (value) => validateList(value, statusFields) },
-  raft: { wrong: (value) => validateList(value, raftFields) || validateRaftDetails(value) },
-  span: { wrong: (value) => validateFields(value, spanFields) },
-  fault: { wrong: (value) => validateFields(value, faultFields) },
-  note: { wrong: (value) => (typeof value === 'string' ? '' : ': must be a string') },
+const entryValidators: Readonly<Record<EntryKind, { readonly findError: (value: unknown) => string }>> = {
+  message: { findError: (value) => validateFields(value, messageFields) },
+  status: { findError: (value) => validateList(value, statusFields) },
+  raft: { findError: (value) => validateList(value, raftFields) || validateRaftDetails(value) },
+  span: { findError: (value) => validateFields(value, spanFields) },
+  fault: { findError: (value) => validateFields(value, faultFields) },
+  note: { findError: (value) => (typeof value === 'string' ? '' : ': must be a string') },
 };
 
 /** Checks the optional fields in a list of RaftMemberStatus. */
@@ -416,15 +416,15 @@ function validateRaftDetails(members: unknown): string {
 
 function validateFields(value: unknown, fields: FieldTypes): string {
   if (!isRecord(value)) return ': must be an object';
-  const wrong = Object.entries(fields).find(([name, type]) => !isOfType(value[name], type));
-  return wrong === undefined ? '' : `.${wrong[0]}: must be ${wrong[1]}, not ${formatValue(value[wrong[0]])}`;
+  const invalidField = Object.entries(fields).find(([name, type]) => !isOfType(value[name], type));
+  return invalidField === undefined ? '' : `.${invalidField[0]}: must be ${invalidField[1]}, not ${formatValue(value[invalidField[0]])}`;
 }
 
 function validateList(value: unknown, fields: FieldTypes): string {
   if (!Array.isArray(value)) return ': must be a list';
   for (const [index, item] of value.entries()) {
-    const wrong = validateFields(item, fields);
-    if (wrong !== '') return `[${index}]${wrong}`;
+    const problem = validateFields(item, fields);
+    if (problem !== '') return `[${index}]${problem}`;
   }
   return '';
 }

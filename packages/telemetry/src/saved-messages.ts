@@ -72,23 +72,23 @@ export class SavedMessages {
   }
 
   #save(lane: 'elections' | 'lastMessages', record: MessageRecord): void {
-    const short = truncateMessage(record);
-    this.#journal.addLazy(lane, () => JSON.stringify(short), recordBytes + short.key.length);
+    const truncatedRecord = truncateMessage(record);
+    this.#journal.addLazy(lane, () => JSON.stringify(truncatedRecord), recordBytes + truncatedRecord.key.length);
   }
 }
 
 class MessageRing {
   readonly #records: MessageRecord[] = [];
-  readonly #size: number;
+  readonly #capacity: number;
   #nextIndex = 0;
 
   constructor(size: number) {
-    this.#size = size;
+    this.#capacity = size;
   }
 
   add(record: MessageRecord): void {
     this.#records[this.#nextIndex] = record;
-    this.#nextIndex = (this.#nextIndex + 1) % this.#size;
+    this.#nextIndex = (this.#nextIndex + 1) % this.#capacity;
   }
 
   /** Oldest first. */

@@ -9,6 +9,6 @@ export function isTooLong(text: string | undefined): boolean {
  * names of any length. The result is a copy, because in V8 a substring keeps the whole original string in
  * memory.
  */
-export function shortText(text: string): string {
+export function truncateText(text: string): string {
   return isTooLong(text) ? Buffer.from(text.slice(0, textLengthMax)).toString() : text;
 }

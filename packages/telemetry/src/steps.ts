@@ -8,16 +8,16 @@
 export type Subject<Type extends string = string> = `${Type}/${string}`;
 
 /** Steps of these kinds have this type of subject, and may have these details but no others. */
-type Variant<Kind extends string, Type extends string, Allowed extends keyof StepDetails = never> = StepBase & {
+type StepVariant<Kind extends string, Type extends string, Allowed extends keyof StepDetails = never> = StepBase & {
   readonly kind: Kind;
   readonly subject: Subject<Type>;
 } & { readonly [Key in keyof StepDetails]?: (Key extends Allowed ? StepDetails[Key] : never) | undefined };
 
 export type Step =
-  | Variant<'command.given' | 'command.mended', 'command', 'group' | 'targets' | 'includesPods'>
-  | Variant<'fault.injected', 'fault', 'targets' | 'includesPods' | 'sendsSignals' | 'pods'>
-  | Variant<'fault.healed', 'fault'>
-  | Variant<
+  | StepVariant<'command.given' | 'command.mended', 'command', 'group' | 'targets' | 'includesPods'>
+  | StepVariant<'fault.injected', 'fault', 'targets' | 'includesPods' | 'sendsSignals' | 'pods'>
+  | StepVariant<'fault.healed', 'fault'>
+  | StepVariant<
       | 'component.stopping'
       | 'component.failed'
       | 'component.exited'
@@ -26,53 +26,53 @@ export type Step =
       | 'component.ready',
       'component'
     >
-  | Variant<
+  | StepVariant<
       'component.answering' | 'component.added' | 'component.removed' | 'history.stopped' | 'history.resumed',
       'component'
     >
-  | Variant<'component.ended', 'component', 'machine'>
+  | StepVariant<'component.ended', 'component', 'machine'>
   // A component reports its own stall or lack of CPU time after it has recovered.
-  | Variant<'component.silent' | 'component.stalled', 'component', 'untilMs'>
-  | Variant<'machine.overloaded', 'component', 'untilMs' | 'cpuLimit'>
+  | StepVariant<'component.silent' | 'component.stalled', 'component', 'untilMs'>
+  | StepVariant<'machine.overloaded', 'component', 'untilMs' | 'cpuLimit'>
   // The history service infers the next four variants from other observations.
-  | Variant<'machine.ended' | 'machine.silent', 'machine'>
-  | Variant<'cluster.ended', 'cluster', 'untilMs'>
-  | Variant<'raft.majorityLost' | 'raft.majorityBack', 'store'>
-  | Variant<'service.switched', 'service', 'pods'>
+  | StepVariant<'machine.ended' | 'machine.silent', 'machine'>
+  | StepVariant<'cluster.ended', 'cluster', 'untilMs'>
+  | StepVariant<'raft.majorityLost' | 'raft.majorityBack', 'store'>
+  | StepVariant<'service.switched', 'service', 'pods'>
   // `api/APISERVER/writes` or `api/APISERVER/reads`
-  | Variant<'api.stalled' | 'api.served', 'api', 'group'>
-  | Variant<'api.hung', 'api', 'untilMs'>
+  | StepVariant<'api.stalled' | 'api.served', 'api', 'group'>
+  | StepVariant<'api.hung', 'api', 'untilMs'>
   // `link/FROM/TO`, where TO is a kind of component
-  | Variant<'connection.lost' | 'connection.moved', 'link', 'server'>
-  | Variant<'raft.leaderLost' | 'raft.steppedDown', 'component'>
+  | StepVariant<'connection.lost' | 'connection.moved', 'link', 'server'>
+  | StepVariant<'raft.leaderLost' | 'raft.steppedDown', 'component'>
   // `vote/TERM/CANDIDATE[/VOTER]`
-  | Variant<'raft.preCampaign' | 'raft.preVote' | 'raft.campaign' | 'raft.vote', 'vote'>
-  | Variant<'raft.elected' | 'raft.committed' | 'raft.followed', 'term'>
-  | Variant<'lease.holderLost' | 'lease.acquired', 'lease'>
-  | Variant<'lease.lost', 'lease', 'targets'>
-  | Variant<
+  | StepVariant<'raft.preCampaign' | 'raft.preVote' | 'raft.campaign' | 'raft.vote', 'vote'>
+  | StepVariant<'raft.elected' | 'raft.committed' | 'raft.followed', 'term'>
+  | StepVariant<'lease.holderLost' | 'lease.acquired', 'lease'>
+  | StepVariant<'lease.lost', 'lease', 'targets'>
+  | StepVariant<
       'node.missed' | 'node.lost' | 'node.notReady' | 'node.spared' | 'node.ready' | 'node.removed',
       'node'
     >
   // `untilMs` is the time of the first planned eviction.
-  | Variant<'node.tainted', 'node', 'untilMs'>
+  | StepVariant<'node.tainted', 'node', 'untilMs'>
   // `pod/NAMESPACE/NAME`
-  | Variant<
+  | StepVariant<
       'pod.evicted' | 'pod.deleted' | 'pod.created' | 'pod.unschedulable' | 'pod.bound' | 'pod.removed',
       'pod'
     >
-  | Variant<'pod.started' | 'pod.ready' | 'container.restarted', 'pod'>
-  | Variant<'pod.notReady', 'pod', 'probePassedMs'>
-  | Variant<'container.unhealthy' | 'container.crashed', 'pod', 'container' | 'group' | 'isJobAttempt'>
-  | Variant<'job.failed', 'job'>
+  | StepVariant<'pod.started' | 'pod.ready' | 'container.restarted', 'pod'>
+  | StepVariant<'pod.notReady', 'pod', 'probePassedMs'>
+  | StepVariant<'container.unhealthy' | 'container.crashed', 'pod', 'container' | 'group' | 'isJobAttempt'>
+  | StepVariant<'job.failed', 'job'>
   // `endpoint/NAMESPACE/SERVICE/POD`
-  | Variant<'endpoint.removed' | 'endpoint.added' | 'proxy.removed' | 'proxy.added', 'endpoint'>
+  | StepVariant<'endpoint.removed' | 'endpoint.added' | 'proxy.removed' | 'proxy.added', 'endpoint'>
   // `address/HOST:PORT`
-  | Variant<'proxy.tookOver', 'address'>
+  | StepVariant<'proxy.tookOver', 'address'>
   // `KIND/NAMESPACE/NAME`, with the kind in lower case. `app.failing` is a symptom, and lasts until the
   // `app.recovered` of its subject. Its causes lead through `app.affected` back to `app.changed`.
-  | Variant<'app.changed' | 'app.affected' | 'app.recovered', string>
-  | Variant<'app.failing', string, 'group' | 'waitsFor'>;
+  | StepVariant<'app.changed' | 'app.affected' | 'app.recovered', string>
+  | StepVariant<'app.failing', string, 'group' | 'waitsFor'>;
 
 export type StepKind = Step['kind'];
 

@@ -6,7 +6,7 @@ import { createJournal } from './journal.js';
 import { LogFile, logFileMiB } from './log-file.adapter.js';
 import { createMessageCollector } from './message-collector.js';
 import { Metrics } from './metrics.js';
-import { shortText } from './short-text.js';
+import { truncateText } from './short-text.js';
 import { traceIdOf } from './trace-context.js';
 import { createTracer } from './tracer.js';
 
@@ -35,7 +35,7 @@ export interface TelemetryOptions {
 /** Creates a component's logger, message collector, tracer, journal and metrics. */
 export function createTelemetry(options: TelemetryOptions): Telemetry {
   const { component, instance, world } = options;
-  const sink = options.destination ?? sinkOf(options);
+  const sink = options.destination ?? createLogSink(options);
   const journal = createJournal(world.clock, options.keepsJournal === true);
   const write = (line: string) => {
     sink.write(line);
@@ -50,7 +50,7 @@ export function createTelemetry(options: TelemetryOptions): Telemetry {
     },
     journal.isEnabled ? { write } : sink,
   );
-  const log = wrap(pinoLogger);
+  const log = wrapPinoLogger(pinoLogger);
   const tracer = createTracer({ ...options, journal, log });
   const messages = createMessageCollector(world.clock);
   return { component, instance, log, messages, tracer, journal, metrics: new Metrics() };
@@ -60,10 +60,10 @@ export function createTelemetry(options: TelemetryOptions): Telemetry {
 function truncateLine(line: string): string {
   const { level, time, component, instance, msg, traceId } = JSON.parse(line);
   const shortenedLine = line.slice(0, journalLineLengthMax / 2);
-  return JSON.stringify({ level, time, component, instance, traceId, msg: shortText(msg), shortenedLine });
+  return JSON.stringify({ level, time, component, instance, traceId, msg: truncateText(msg), shortenedLine });
 }
 
-function sinkOf({ logPath, logBytesMax = logFileMiB * 2 ** 20 }: TelemetryOptions): DestinationStream {
+function createLogSink({ logPath, logBytesMax = logFileMiB * 2 ** 20 }: TelemetryOptions): DestinationStream {
   // Synchronous, like the log file.
   return logPath === undefined ? destination({ dest: 1, sync: true }) : new LogFile(logPath, logBytesMax);
 }
@@ -83,7 +83,7 @@ export function silentTelemetry(
   });
 }
 
-function wrap(pinoLogger: PinoLogger): Logger {
+function wrapPinoLogger(pinoLogger: PinoLogger): Logger {
   return {
     debug: (fields, message) =>
       pinoLogger.isLevelEnabled('debug') && pinoLogger.debug(serializeFields(fields), message),
@@ -91,7 +91,7 @@ function wrap(pinoLogger: PinoLogger): Logger {
     warn: (fields, message) => pinoLogger.isLevelEnabled('warn') && pinoLogger.warn(serializeFields(fields), message),
     error: (fields, message) =>
       pinoLogger.isLevelEnabled('error') && pinoLogger.error(serializeFields(fields), message),
-    child: (fields) => wrap(pinoLogger.child(serializeFields(fields))),
+    child: (fields) => wrapPinoLogger(pinoLogger.child(serializeFields(fields))),
   };
 }
 

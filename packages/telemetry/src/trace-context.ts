@@ -66,8 +66,8 @@ export function sampledTraceparent(trace: Traceparent): Traceparent {
  */
 export function rootTraceparent(random: RandomBytes, samplingRatio: number): Traceparent {
   const ids = toHex(random.bytes(24));
-  const share = Number.parseInt(ids.slice(19, 32), 16) / 16 ** 13;
-  return `00-${ids.slice(0, 32)}-${ids.slice(32)}-${share < samplingRatio ? '01' : '00'}`;
+  const idFraction = Number.parseInt(ids.slice(19, 32), 16) / 16 ** 13;
+  return `00-${ids.slice(0, 32)}-${ids.slice(32)}-${idFraction < samplingRatio ? '01' : '00'}`;
 }
 
 export function traceIdOf(trace: Traceparent | undefined): string | undefined {

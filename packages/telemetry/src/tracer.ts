@@ -13,7 +13,7 @@ import type {
 import type { Journal } from './journal.js';
 import { RecentRecords } from './recent-records.js';
 import { redactText } from './redaction/credentials.js';
-import { shortText } from './short-text.js';
+import { truncateText } from './short-text.js';
 import type { Step, StepRecord } from './steps.js';
 import { childTraceparent, isSampled, rootTraceparent } from './trace-context.js';
 
@@ -98,7 +98,7 @@ class RingTracer implements Tracer {
     return rootTraceparent(this.#options.world.random, this.#samplingRatio);
   }
 
-  sampledRoot(): Traceparent {
+  newSampledContext(): Traceparent {
     return rootTraceparent(this.#options.world.random, 1);
   }
 
@@ -107,7 +107,7 @@ class RingTracer implements Tracer {
     if (journal?.isEnabled !== true) return;
     const timeMs = Math.round((step.timeMs ?? this.nowMs()) * 100) / 100;
     const trace = isSampled(step.trace) ? step.trace : undefined;
-    const record: StepRecord = { ...step, text: shortText(redactText(step.text)), instance, timeMs, trace };
+    const record: StepRecord = { ...step, text: truncateText(redactText(step.text)), instance, timeMs, trace };
     journal.add('steps', JSON.stringify(record));
     if (trace !== undefined) log?.info({ trace }, record.text);
   }
@@ -152,7 +152,7 @@ class RingTracer implements Tracer {
       links: span.links,
       error,
     };
-    const bytes = sizeOf(record);
+    const bytes = estimateBytes(record);
     this.#spans.add(record, bytes);
     this.#options.journal?.addLazy('spans', () => JSON.stringify(record), bytes);
     for (const listener of this.#listeners) {
@@ -165,7 +165,7 @@ class RingTracer implements Tracer {
   }
 }
 
-function sizeOf({ name, attributes, links, error }: SpanRecord): number {
+function estimateBytes({ name, attributes, links, error }: SpanRecord): number {
   let bytes = spanBytes + name.length + error.length + links.length * linkBytes;
   for (const value of Object.values(attributes))
     bytes += attributeBytes + (typeof value === 'string' ? value.length : 0);
@@ -196,11 +196,11 @@ class OpenSpan implements Span {
   }
 
   rename(name: string): void {
-    this.fields.name = shortText(name);
+    this.fields.name = truncateText(name);
   }
 
   set(name: string, value: AttributeValue): void {
-    this.attributes[name] = typeof value === 'string' ? shortText(value) : value;
+    this.attributes[name] = typeof value === 'string' ? truncateText(value) : value;
   }
 
   link(cause: Traceparent): void {
@@ -211,6 +211,6 @@ class OpenSpan implements Span {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
     const errorMessage = error === undefined ? '' : redactText(messageOf(error));
-    this.fields.onEnd(this, shortText(errorMessage));
+    this.fields.onEnd(this, truncateText(errorMessage));
   }
 }

@@ -101,9 +101,9 @@ t.test('only a listener with wantsContents can read message bodies', async (t) =
   const collector = createMessageCollector({ nowMs: () => 0 });
   const bodies: unknown[] = [];
   collector.follow((_message, read) => bodies.push(read?.()?.body));
-  const stop = collector.follow((_message, read) => bodies.push(read?.()?.body), { wantsContents: true });
+  const unsubscribe = collector.follow((_message, read) => bodies.push(read?.()?.body), { wantsContents: true });
   collector.record(buildRecord({}), () => ({ body: 1 }));
-  stop();
+  unsubscribe();
   t.strictSame([bodies, collector.isCapturing(), collector.recent()], [[undefined, 1], false, [buildRecord({})]]);
 });
 

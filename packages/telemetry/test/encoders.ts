@@ -9,13 +9,13 @@ const toHex = (code: number, width: number): string => code.toString(16).padStar
 const toLatin1: Encoder = (text) => Buffer.from(text).toString('latin1');
 const toBase64: Encoder = (text) => Buffer.from(text).toString('base64');
 const escapeJson: Encoder = (text) => JSON.stringify(text).slice(1, -1);
-const unicode: Encoder = (text) => text.replace(/./gs, (unit) => `\\u${toHex(codePointOf(unit), 4)}`);
-const escapeAsciiJson: Encoder = (text) => escapeJson(text).replace(/[^ -~]/g, unicode);
+const escapeUnicode: Encoder = (text) => text.replace(/./gs, (unit) => `\\u${toHex(codePointOf(unit), 4)}`);
+const escapeAsciiJson: Encoder = (text) => escapeJson(text).replace(/[^ -~]/g, escapeUnicode);
 const percentEncode: Encoder = (text) => Buffer.from(text).toString('hex').toUpperCase().replace(/../g, '%$&');
-const url =
-  (unsafe: RegExp, space = '%20'): Encoder =>
+const createUrlEncoder =
+  (unsafePattern: RegExp, encodedSpace = '%20'): Encoder =>
   (text) =>
-    text.replace(unsafe, (character) => (character === ' ' ? space : percentEncode(character)));
+    text.replace(unsafePattern, (character) => (character === ' ' ? encodedSpace : percentEncode(character)));
 const htmlEntities: Readonly<Record<string, string>> = {
   '&': 'amp',
   '<': 'lt',
@@ -31,7 +31,7 @@ const escapePythonAscii: Encoder = (text) =>
     .replace(/[^ -~]/gu, (character) => {
       const code = codePointOf(character);
       if (code > 0xffff) return `\\U${toHex(code, 8)}`;
-      return code > 0xff ? unicode(character) : `\\x${toHex(code, 2)}`;
+      return code > 0xff ? escapeUnicode(character) : `\\x${toHex(code, 2)}`;
     });
 
 export const escapingEncoders: Readonly<Record<string, Encoder>> = {
@@ -39,14 +39,14 @@ export const escapingEncoders: Readonly<Record<string, Encoder>> = {
   'node encodeURI': encodeURI,
   'node URL.password': (password) => Object.assign(new URL('postgres://app@db'), { password }).password,
   'node JSON.stringify': escapeJson,
-  'python quote': url(/[^\w.~/-]/gu),
-  'python quote_plus': url(/[^\w.~-]/gu, '+'),
+  'python quote': createUrlEncoder(/[^\w.~/-]/gu),
+  'python quote_plus': createUrlEncoder(/[^\w.~-]/gu, '+'),
   'python json.dumps': escapeAsciiJson,
   'python ascii': escapePythonAscii,
   'python bytes': (text) => escapePythonAscii(toLatin1(text)),
   'python html.escape': (text) => text.replace(/[&<>"']/g, (character) => `&${htmlEntities[character]};`),
   'python shlex.quote': (text) => text.replaceAll("'", `'"'"'`),
-  'java URLEncoder': url(/[^\w.*-]/gu, '+'),
+  'java URLEncoder': createUrlEncoder(/[^\w.*-]/gu, '+'),
   'java Properties': (text) =>
     text
       .replace(/[\\=:#!]/g, '\\$&')
@@ -59,7 +59,7 @@ export const escapingEncoders: Readonly<Record<string, Encoder>> = {
       .replaceAll('\t', '\\t')
       .replace(/[^ -~]/gu, (character) => `\\x{${toHex(codePointOf(character), 1)}}`),
   'perl quotemeta': (text) => toLatin1(text).replace(/\W/g, '\\$&'),
-  'go json.Marshal': (text) => escapeJson(text).replace(/[<>&]/g, unicode),
+  'go json.Marshal': (text) => escapeJson(text).replace(/[<>&]/g, escapeUnicode),
   'php json_encode': (text) => escapeAsciiJson(text).replaceAll('/', '\\/'),
   'sql literal': (text) => text.replaceAll("'", "''"),
 };
@@ -79,7 +79,7 @@ export const characterEncoders: readonly Encoder[] = [
   (character) => character.replace(' ', '+'),
   percentEncode,
   (character) => percentEncode(character).toLowerCase(),
-  unicode,
+  escapeUnicode,
   (character) => `\\u{${toHex(codePointOf(character), 1).toUpperCase()}}`,
   (character) => `&#${codePointOf(character)};`,
   (character) =>

@@ -3,7 +3,7 @@ import t, { type Test } from 'tap';
 import { hiddenValue, createOutputRedactor } from '../src/redaction/index.js';
 import { blockEncoders, characterEncoders, type Encoder, escapingEncoders } from './encoders.js';
 
-const seeds = Number(process.env.KUBELAB_REDACTION_SEEDS ?? 25);
+const seedCount = Number(process.env.KUBELAB_REDACTION_SEEDS ?? 25);
 /** The characters of generated passwords, including sequences that already look escaped. */
 const alphabet = [...'abcnuxKQZ0123789 \t!"#$%&\'()*+,-./:;<=>?@[\\]^_`{|}~äß€密😀', '%41', '\\n', '&lt;'];
 const createRedactor = (...secretValues: string[]) => createOutputRedactor({ pod: {}, secretValues });
@@ -13,7 +13,7 @@ type Choose = <T>(items: readonly T[]) => T;
 /** Each printed form of a generated password must disappear completely, and the text around it must stay. */
 function assertMasked(t: Test, encodePassword: (password: string, choose: Choose) => readonly string[]): void {
   const failures: object[] = [];
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (let seed = 1; seed <= seedCount; seed += 1) {
     const { random } = createSimulation({ seed });
     const choose: Choose = (items) => items[random.int(items.length)] as (typeof items)[number];
     const characters = Array.from({ length: 4 + random.int(28) }, () => choose(alphabet));

@@ -78,14 +78,14 @@ const entries: readonly RecordingEntry[] = [
   { t: 16, fault },
 ];
 
-function serialize(some: readonly RecordingEntry[], bytesMax?: number): string {
+function serialize(entriesToWrite: readonly RecordingEntry[], bytesMax?: number): string {
   const lines: string[] = [];
   const writer = new RecordingWriter(
     header,
     (text) => lines.push(text),
     bytesMax === undefined ? {} : { bytesMax },
   );
-  for (const entry of some) writer.add(entry);
+  for (const entry of entriesToWrite) writer.add(entry);
   return lines.join('');
 }
 
@@ -113,9 +113,9 @@ t.test('late entries are sorted by time, and equal times keep their order', asyn
 });
 
 t.test('an incomplete last line is skipped and reported', async (t) => {
-  const whole = parseRecording(serialize(entries).slice(0, -9));
-  t.equal(whole.truncated, true);
-  t.equal(whole.entries.length, entries.length - 1);
+  const recording = parseRecording(serialize(entries).slice(0, -9));
+  t.equal(recording.truncated, true);
+  t.equal(recording.entries.length, entries.length - 1);
 });
 
 t.test('a full recording ends with a line that says so, and is valid', async (t) => {

@@ -4,9 +4,9 @@ import { SavedMessages } from '../src/saved-messages.js';
 
 function setUp() {
   const journal = createJournal({ nowMs: () => 0 }, true);
-  const saved = new SavedMessages(journal);
+  const savedMessages = new SavedMessages(journal);
   const addMessage = (kind: string, timeMs: number) =>
-    saved.add({
+    savedMessages.add({
       kind,
       timeMs,
       key: 'term 2',
@@ -20,7 +20,7 @@ function setUp() {
     (journal.read(lane, 0, 2 ** 20)?.lines ?? [])
       .map((line) => JSON.parse(line).timeMs)
       .sort((a, b) => a - b);
-  return { saved, addMessage, savedTimes };
+  return { savedMessages, addMessage, savedTimes };
 }
 
 t.test('only the first three and the last of many repeated pre-votes are saved', async (t) => {
@@ -32,9 +32,9 @@ t.test('only the first three and the last of many repeated pre-votes are saved',
 });
 
 t.test('when a connection is lost, its last 48 messages and its last 2 heartbeats are saved', async (t) => {
-  const { saved, addMessage, savedTimes } = setUp();
+  const { savedMessages, addMessage, savedTimes } = setUp();
   for (let time = 1; time <= 500; time += 1) addMessage(time <= 100 ? 'AppendEntries' : 'Heartbeat', time);
   t.strictSame(savedTimes('lastMessages'), []);
-  saved.onConnectionLost();
+  savedMessages.onConnectionLost();
   t.strictSame(savedTimes('lastMessages'), [...Array.from({ length: 48 }, (_, at) => 53 + at), 499, 500]);
 });

@@ -57,10 +57,10 @@ t.test('a full log file is renamed, and one older file is kept', async (t) => {
   t.teardown(() => rmSync(folder, { recursive: true, force: true }));
   const path = join(folder, 'logs', 'scheduler-0.log');
   const world = createSimulation({ seed: 1 }).world('host');
-  const telemetry = () =>
+  const startTelemetry = () =>
     createTelemetry({ component: 'x', instance: 'x-0', world, logPath: path, logBytesMax: 1_000 });
   for (let run = 0; run < 2; run += 1) {
-    const { log } = telemetry();
+    const { log } = startTelemetry();
     for (let n = 0; n < 20; n += 1) log.info({ n }, 'line');
   }
   t.strictSame(readdirSync(join(folder, 'logs')), ['scheduler-0.log', 'scheduler-0.log.1']);
@@ -108,12 +108,12 @@ t.test('the collector keeps only the beginning of long texts from clients', asyn
 t.test('the collector keeps the latest messages, and passes them to all followers', async (t) => {
   const collector = createMessageCollector({ nowMs: () => 0 }, { messagesMax: 3 });
   const receivedTimes: number[] = [];
-  const stop = collector.follow(({ timeMs }) => receivedTimes.push(timeMs));
+  const unsubscribe = collector.follow(({ timeMs }) => receivedTimes.push(timeMs));
   collector.follow(() => {
     throw new Error('a follower that fails is dropped');
   });
   for (let n = 0; n < 5; n += 1) collector.record(messageAt(n));
-  stop();
+  unsubscribe();
   collector.record(messageAt(5));
   t.strictSame(receivedTimes, [0, 1, 2, 3, 4]);
   t.strictSame(

@@ -15,7 +15,7 @@ import {
 } from '../src/index.js';
 
 const world = createRealWorld({ host: 'test' });
-const tracerOf = (options: { spansMax?: number; samplingRatio?: number } = {}) =>
+const createTestTracer = (options: { spansMax?: number; samplingRatio?: number } = {}) =>
   createTracer({ component: 'tester', instance: 'tester-0', world, ...options });
 
 t.test('the last flag of a trace context says whether it is sampled', async (t) => {
@@ -52,7 +52,7 @@ t.test('new traces are sampled by ratio, based on their ids', async (t) => {
 });
 
 t.test('spans that are not sampled are neither created nor stored', async (t) => {
-  const tracer = tracerOf();
+  const tracer = createTestTracer();
   const parent = newTraceparent(world.random);
   t.equal(tracer.start('one', 'internal', parent), undefined);
   t.equal(tracer.start('one', 'internal', undefined), undefined);
@@ -62,7 +62,7 @@ t.test('spans that are not sampled are neither created nor stored', async (t) =>
 });
 
 t.test('spans keep cause, times, attributes, links and errors', async (t) => {
-  const tracer = tracerOf();
+  const tracer = createTestTracer();
   const rootContext = rootTraceparent(world.random, 1);
   const span = tracer.adopt('request', 'server', rootContext, undefined);
   const child = tracer.start('work', 'internal', span?.traceparent);
@@ -79,18 +79,18 @@ t.test('spans keep cause, times, attributes, links and errors', async (t) => {
     ['work done', 'disk', 'request'],
     'each span once, in the order in which they ended',
   );
-  const [work, diskSpan, request] = spans;
-  t.equal(work?.error, 'it broke');
-  t.equal(work?.parentSpanId, rootContext.slice(36, 52));
-  t.equal(String(work?.attributes['url.path']).length, 512, 'texts are bounded');
-  t.equal(work?.links.length, 32, 'links are bounded');
+  const [workSpan, diskSpan, request] = spans;
+  t.equal(workSpan?.error, 'it broke');
+  t.equal(workSpan?.parentSpanId, rootContext.slice(36, 52));
+  t.equal(String(workSpan?.attributes['url.path']).length, 512, 'texts are bounded');
+  t.equal(workSpan?.links.length, 32, 'links are bounded');
   t.equal(request?.parentSpanId, '');
   t.ok((diskSpan?.endMs ?? 0) - (diskSpan?.startMs ?? 0) >= 9);
   t.strictSame(tracer.spans('0'.repeat(32)), []);
 });
 
 t.test('the collector is a ring buffer; a listener that throws is removed', async (t) => {
-  const tracer = tracerOf({ spansMax: 3 });
+  const tracer = createTestTracer({ spansMax: 3 });
   let listenerCalls = 0;
   tracer.onEnd(() => {
     listenerCalls += 1;
@@ -120,7 +120,7 @@ t.test('setting the wall clock changes only later spans', async (t) => {
 });
 
 t.test('buildTraceTree nests spans under their parents, and lists orphans separately', async (t) => {
-  const tracer = tracerOf();
+  const tracer = createTestTracer();
   const rootContext = rootTraceparent(world.random, 1);
   const rootSpan = tracer.adopt('root', 'server', rootContext, undefined);
   const child = tracer.start('child', 'internal', rootContext);
@@ -162,7 +162,7 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
   const { log } = silentTelemetry(world, 'tester', 'tester-0');
-  const tracer = tracerOf();
+  const tracer = createTestTracer();
   const endpoint = `http://127.0.0.1:${port}/`;
   const metrics = new Metrics();
   const headers = 'x-api-key=a=b%2C c, authorization=Bearer%20secret,no value,b\u00fcro=1';
@@ -180,8 +180,8 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
   t.equal(exporter.dropped, 0);
   t.match(bodies[0], /^\/v1\/traces /);
   t.strictSame(receivedHeaders, ['a=b, c', 'Bearer secret'], 'invalid headers are left out');
-  const sent = JSON.parse((bodies[0] ?? '').slice('/v1/traces '.length));
-  const [resource] = sent.resourceSpans;
+  const exportRequest = JSON.parse((bodies[0] ?? '').slice('/v1/traces '.length));
+  const [resource] = exportRequest.resourceSpans;
   t.match(JSON.stringify(resource.resource), '"service.name","value":{"stringValue":"tester"}');
   const [exportedSpan] = resource.scopeSpans[0].spans;
   t.match(exportedSpan, { traceId: rootContext.slice(3, 35), spanId: rootContext.slice(36, 52), kind: 2, status: { code: 2 } });
@@ -211,9 +211,9 @@ t.test('spans are exported by OTLP; spans that the collector rejects are dropped
 t.test("OpenTelemetry's variables select the endpoint of traces, or turn the export off", async (t) => {
   const { log } = silentTelemetry(world, 'tester', 'tester-0');
   const variables = { OTEL_EXPORTER_OTLP_TRACES_ENDPOINT: 'http://collector/spans' };
-  const url = (env: Record<string, string>) => readExportSettings('traces', env, log)?.url;
-  t.equal(url({}), undefined);
-  t.equal(url({ ...variables, OTEL_EXPORTER_OTLP_ENDPOINT: 'http://other' }), 'http://collector/spans');
-  t.equal(url({ ...variables, OTEL_TRACES_EXPORTER: 'none' }), undefined);
-  t.equal(url({ ...variables, OTEL_SDK_DISABLED: 'TRUE' }), undefined);
+  const exportUrlFor = (env: Record<string, string>) => readExportSettings('traces', env, log)?.url;
+  t.equal(exportUrlFor({}), undefined);
+  t.equal(exportUrlFor({ ...variables, OTEL_EXPORTER_OTLP_ENDPOINT: 'http://other' }), 'http://collector/spans');
+  t.equal(exportUrlFor({ ...variables, OTEL_TRACES_EXPORTER: 'none' }), undefined);
+  t.equal(exportUrlFor({ ...variables, OTEL_SDK_DISABLED: 'TRUE' }), undefined);
 });

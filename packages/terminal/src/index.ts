@@ -4,7 +4,7 @@ const encoder = new TextEncoder();
 
 /**
  * The terminal: stdout for results, stderr for progress, colours only on an interactive terminal.
- * Text can contain names and messages from objects, so every line goes through `terminalLine`, and
+ * Text can contain names and messages from objects, so every line goes through `renderLine`, and
  * only `styled` can add colours.
  */
 export interface Terminal {
@@ -45,7 +45,7 @@ export class LiveLine {
   show(text: string): void {
     const { colour, columns = columnsDefault } = this.#terminal;
     if (colour)
-      this.#terminal.write(encoder.encode(`${eraseLine}${terminalLine(text.slice(0, columns - 1))}`));
+      this.#terminal.write(encoder.encode(`${eraseLine}${renderLine(text.slice(0, columns - 1))}`));
   }
 
   /** Removes the line. The next output starts in its place. */
@@ -68,25 +68,25 @@ export type Style = keyof typeof ansiCodes;
 
 /**
  * Markers for the beginning and end of a style, until the line is printed. They are Unicode noncharacters,
- * which do not occur in text. Real escape sequences cannot be used yet, because `terminalLine` could not tell
+ * which do not occur in text. Real escape sequences cannot be used yet, because `renderLine` could not tell
  * them from untrusted sequences in an object's name.
  */
-const styleBegins = 0xfdd0;
-const styleEnds = '\ufdef';
+const firstStyleMarker = 0xfdd0;
+const resetMarker = '\ufdef';
 const styleNames = Object.keys(ansiCodes);
 const markerPattern = /[\ufdd0-\ufdef]/g;
 
 /** Prepares a line for the terminal: escapes control characters in the text and applies the styles. */
-export function terminalLine(text: string): string {
+export function renderLine(text: string): string {
   return printable(text).replace(markerPattern, (marker) => {
-    const code = Object.values(ansiCodes)[marker.charCodeAt(0) - styleBegins];
+    const code = Object.values(ansiCodes)[marker.charCodeAt(0) - firstStyleMarker];
     return `\u001b[${code ?? '0'}m`;
   });
 }
 
 export function styled(terminal: Terminal, style: Style, text: string): string {
   if (!terminal.colour) return text;
-  return `${String.fromCharCode(styleBegins + styleNames.indexOf(style))}${text}${styleEnds}`;
+  return `${String.fromCharCode(firstStyleMarker + styleNames.indexOf(style))}${text}${resetMarker}`;
 }
 
 /** Aligns columns with three spaces between them, as kubectl does. */

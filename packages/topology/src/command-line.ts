@@ -43,7 +43,7 @@ export function flagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
 function allFlagsOf(layout: ClusterLayout, instance: Instance): Flag[] {
   const { name, description } = instance;
   const { peerFlagsMode = 'flags' } = layout;
-  const site = siteOf(layout, instance);
+  const site = createSite(layout, instance);
   const flags: Flags = {
     name,
     listen: site.listenAddress('wire'),
@@ -87,7 +87,7 @@ export function programPathOf(kind: string): string {
   return `dist/${kind}.mjs`;
 }
 
-function siteOf(layout: ClusterLayout, instance: Instance): Site {
+function createSite(layout: ClusterLayout, instance: Instance): Site {
   const { topology, network, settings } = layout;
   const instances = instancesOf(topology);
   const toPeer = (other: Instance, port: string): Peer => ({

@@ -139,7 +139,7 @@ export interface Port {
   /** docker compose publishes the port at KUBELAB_ADDRESS, which other machines may be able to reach. */
   readonly isExposed?: true;
   /** The environment variable that overrides this port's published number in docker compose. */
-  readonly variable?: string;
+  readonly envVariable?: string;
 }
 
 /** Flags by name, without `--`. `true` is a flag without a value. Undefined ones are left out. */
@@ -288,7 +288,7 @@ export interface Container {
   /** The capabilities of Linux that it needs. Default: none. */
   readonly capabilities?: readonly string[];
   /** Variables of the user that docker compose passes on to this kind only. */
-  readonly variables?: readonly string[];
+  readonly envVariables?: readonly string[];
 }
 
 /** The component's card in the dashboard's topology, and its colour in the terminal. */

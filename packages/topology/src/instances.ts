@@ -18,13 +18,13 @@ export const nameOf = (description: ComponentDescription, index: number): string
 export function instanceNumbersOf(topology: Topology, description: ComponentDescription): readonly number[] {
   const explicitNumbers = topology.numbers?.[description.kind];
   if (explicitNumbers !== undefined) return explicitNumbers;
-  const upTo = (count: number, first: number) => Array.from({ length: count }, (_, at) => first + at);
-  const nodeNumbers = topology.numbers?.kubelet ?? upTo(topology.nodes, 1);
+  const sequence = (count: number, first: number) => Array.from({ length: count }, (_, at) => first + at);
+  const nodeNumbers = topology.numbers?.kubelet ?? sequence(topology.nodes, 1);
   if (description.perNode) return nodeNumbers;
   const count = description.instanceCount(topology);
   const sharesNodeNetwork = topology.containers === true && description.container.address === 'machine';
   // Instance N shares the network of node N + 1, so its number follows from the node's number.
-  return sharesNodeNetwork ? nodeNumbers.slice(0, count).map((node) => node - 1) : upTo(count, 0);
+  return sharesNodeNetwork ? nodeNumbers.slice(0, count).map((node) => node - 1) : sequence(count, 0);
 }
 
 /**

@@ -26,8 +26,8 @@ export function rangeText({ first, last }: PortRange, formatPort: (port: number)
 
 /** Reads the result of `rangeText`. Returns undefined for other texts, and for an empty range. */
 export function parsePortRange(text: string): PortRange | undefined {
-  const [, firstText, to = firstText] = /^(\d{1,5})(?:-(\d{1,5}))?$/.exec(text) ?? [];
-  const [first, last] = [Number(firstText), Number(to)];
+  const [, firstText, lastText = firstText] = /^(\d{1,5})(?:-(\d{1,5}))?$/.exec(text) ?? [];
+  const [first, last] = [Number(firstText), Number(lastText)];
   return first >= 1 && first <= last && last <= 65_535 ? { first, last } : undefined;
 }
 

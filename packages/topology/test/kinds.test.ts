@@ -25,11 +25,11 @@ const instances = instancesOf(largestTopology);
 const findDuplicates = (items: readonly unknown[]) => items.filter((item, position) => items.indexOf(item) !== position);
 
 t.test('no two ports on 127.0.0.1 have the same number', async (t) => {
-  const supervisor = 52;
+  const supervisorPortOffset = 52;
   const portNumbers = instances.flatMap((instance) =>
     Object.keys(instance.description.ports).map((name) => localPort(instance, name, 0)),
   );
-  t.strictSame(findDuplicates([...portNumbers, supervisor]), []);
+  t.strictSame(findDuplicates([...portNumbers, supervisorPortOffset]), []);
 });
 
 t.test('container addresses are unique, and containers that share a node use different ports', async (t) => {

@@ -142,11 +142,11 @@ export class ByteReader {
     }
     this.offset = start;
     const largeValue = Number(BigInt.asIntN(64, this.bigUint()));
-    return Number.isSafeInteger(largeValue) ? largeValue : this.tooLarge(largeValue);
+    return Number.isSafeInteger(largeValue) ? largeValue : this.handleOverflow(largeValue);
   }
 
   /** Called by int() for numbers beyond ±2^53. */
-  protected tooLarge(_value: number): number {
+  protected handleOverflow(_value: number): number {
     throw this.createError('number too large');
   }
 

@@ -3,7 +3,7 @@ import { type DialOptions, type Message, type WireContext, WireError } from './c
 import { type Frame, ProtocolError } from './frame.js';
 import { limits } from './limits.js';
 import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
-import { type StreamEnd, streamPort } from './stream.js';
+import { type StreamEnd, createStreamPort } from './stream.js';
 
 interface PendingCall {
   readonly method: string;
@@ -64,7 +64,7 @@ export class ClientSession {
       onOpen: () => handlers.onOpen(),
       onFrame: (frame) => this.#onFrame(frame),
       onClose: (reason, wasAbrupt) => this.#onClosed(reason, wasAbrupt),
-      sweep: (nowMs) => this.#expireDeadlines(nowMs),
+      expireDeadlines: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => ('method' in frame ? options.reveal?.(frame.method, frame.message) : undefined),
       silenceMaxMs: options.silenceMaxMs,
       quietMs: () => this.#pingAfterMs(),
@@ -113,15 +113,15 @@ export class ClientSession {
     const { method, message, label } = pending;
     const deadlineMs = pending.deadlineAtMs - this.#context.world.clock.monotonicMs();
     const frameFields = { id, method, message, deadlineMs, trace: label.trace };
-    this.#session.sweepBy(pending.deadlineAtMs);
+    this.#session.registerDeadline(pending.deadlineAtMs);
     this.#session.expectResponse();
     try {
       if ('end' in pending) {
         this.#streams.set(id, pending);
         this.#session.send({ type: 'streamOpen', ...frameFields }, label);
-        const labelMessage = (sent: Message, trace: string | undefined) =>
-          labelOf(this.#describe, method, sent, trace);
-        pending.end.attach(streamPort(this.#session, id, labelMessage));
+        const labelMessage = (sentMessage: Message, trace: string | undefined) =>
+          labelOf(this.#describe, method, sentMessage, trace);
+        pending.end.attach(createStreamPort(this.#session, id, labelMessage));
       } else {
         this.#requests.set(id, pending);
         this.#session.send({ type: 'request', ...frameFields }, label);

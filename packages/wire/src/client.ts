@@ -43,7 +43,7 @@ class Client implements WireClient {
   #nextAddressIndex: number;
   /** The address of the latest attempt to connect. */
   #address: Address | undefined;
-  readonly #stopFollowing: () => void;
+  readonly #unsubscribe: () => void;
   /** The connection for new requests. Set only after the server's hello frame has arrived. */
   #session: ClientSession | undefined;
   /**
@@ -67,7 +67,7 @@ class Client implements WireClient {
     this.#context = context;
     this.#options = options;
     this.#nextAddressIndex = context.world.random.int(this.#attemptsPerRound);
-    this.#stopFollowing = onChange(options.addresses, () => this.#onAddressesChanged());
+    this.#unsubscribe = onChange(options.addresses, () => this.#onAddressesChanged());
   }
 
   /** A round tries each address once. */
@@ -154,7 +154,7 @@ class Client implements WireClient {
 
   close(): Promise<void> {
     this.#closed = true;
-    this.#stopFollowing();
+    this.#unsubscribe();
     this.#redialTimer?.cancel();
     this.#queueSweepTimer?.cancel();
     this.#dialController?.abort();
@@ -185,21 +185,21 @@ class Client implements WireClient {
     }
     this.#queuedCalls.add(pendingCall);
     this.#queueSweepTimer ??= this.#context.world.timers.setInterval(
-      () => this.#sweepWaiting(),
+      () => this.#expireQueuedCalls(),
       limits.sweepIntervalMs,
     );
   }
 
   #withAbortSignal(pendingCall: PendingRequest, signal: AbortSignal): PendingRequest {
-    const settled = () => signal.removeEventListener('abort', abort);
+    const removeAbortListener = () => signal.removeEventListener('abort', abort);
     const abortableRequest: PendingRequest = {
       ...pendingCall,
       resolve: (response) => {
-        settled();
+        removeAbortListener();
         pendingCall.resolve(response);
       },
       reject: (error) => {
-        settled();
+        removeAbortListener();
         pendingCall.reject(error);
       },
     };
@@ -369,7 +369,7 @@ class Client implements WireClient {
   }
 
   /** Without a connection, requests whose deadline has passed fail. They were certainly not sent. */
-  #sweepWaiting(): void {
+  #expireQueuedCalls(): void {
     const nowMs = this.#context.world.clock.monotonicMs();
     const text = `${this.#options.to} cannot be reached: ${this.#lastFailure}`;
     for (const pendingCall of this.#queuedCalls) {

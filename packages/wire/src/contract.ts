@@ -235,10 +235,10 @@ export interface StreamMessage extends Message {
  * `resourceExhausted`, so memory is limited, and the reader can resume.
  */
 export interface WireStream extends AsyncIterable<StreamMessage> {
-  /** Returns false once the stream has ended. Never blocks; use `writable` to limit the speed. */
+  /** Returns false once the stream has ended. Never blocks; use `waitUntilWritable` to limit the speed. */
   send(message: Message, options?: { readonly trace?: Traceparent | undefined }): boolean;
   /** Resolves when the queue is empty, or when the stream has ended. */
-  writable(): Promise<void>;
+  waitUntilWritable(): Promise<void>;
   /** Bytes that wait until the receiver accepts more. */
   readonly queuedBytes: number;
   /** Ends the stream in this direction. */

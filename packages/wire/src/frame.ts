@@ -52,7 +52,7 @@ export type Frame =
     }
   | { readonly type: 'ping' | 'pong' | 'goAway' };
 
-const types = [
+const frameTypes = [
   'hello',
   'request',
   'response',
@@ -68,12 +68,12 @@ const types = [
   'pong',
   'goAway',
 ] as const satisfies readonly Frame['type'][];
-const codesByType: ReadonlyMap<Frame['type'], number> = new Map(types.map((type, code) => [type, code]));
+const codesByType: ReadonlyMap<Frame['type'], number> = new Map(frameTypes.map((type, code) => [type, code]));
 /**
  * The type code of a repeat frame: a streamMessage with the same content as the previous frame, but for
  * another stream. Only the stream ID is sent, which makes many identical watches on one connection cheap.
  */
-const repeatCode = types.length;
+const repeatCode = frameTypes.length;
 
 /** The value that encodes an infinite deadline. Valid deadlines in milliseconds are smaller. */
 const noDeadline = 2 ** 53 - 1;
@@ -125,8 +125,8 @@ export class FrameBatch {
     this.#reserve(repeatBytesMax);
     const frameStart = this.#offset;
     this.#offset += 4;
-    this.#u8(repeatCode);
-    this.#uint(id);
+    this.#writeU8(repeatCode);
+    this.#writeUint(id);
     const size = this.#offset - frameStart;
     this.#block.writeUInt32LE(size - 4, frameStart);
     this.#bytes += size;
@@ -140,17 +140,17 @@ export class FrameBatch {
     const texts = textFieldsOf(frame);
     const overheadBytes = 64 + head.byteLength + 3 * (texts.first.length + texts.second.length);
     if (overheadBytes + payload.byteLength > limits.messageBytesMax)
-      throw tooLarge(payload.byteLength + head.byteLength);
+      throw tooLargeError(payload.byteLength + head.byteLength);
     const copiedBytes = payload.byteLength < referencedBytesMin ? payload.byteLength : 0;
     this.#reserve(overheadBytes + copiedBytes);
     const frameStart = this.#offset;
     this.#offset += 4;
-    this.#u8(codesByType.get(frame.type) ?? 0);
-    if ('id' in frame) this.#uint(frame.id);
-    if (frame.type === 'hello') this.#uint(frame.version);
-    if (frame.type === 'window') this.#uint(frame.bytes);
+    this.#writeU8(codesByType.get(frame.type) ?? 0);
+    if ('id' in frame) this.#writeUint(frame.id);
+    if (frame.type === 'hello') this.#writeUint(frame.version);
+    if (frame.type === 'window') this.#writeUint(frame.bytes);
     if ('deadlineMs' in frame)
-      this.#uint(Number.isFinite(frame.deadlineMs) ? Math.max(0, Math.ceil(frame.deadlineMs)) : noDeadline);
+      this.#writeUint(Number.isFinite(frame.deadlineMs) ? Math.max(0, Math.ceil(frame.deadlineMs)) : noDeadline);
     if (texts.count > 0) this.#writeText(texts.first);
     if (texts.count > 1) this.#writeText(texts.second);
     if (carriesHead(frame)) this.#writeBytes(head);
@@ -191,23 +191,23 @@ export class FrameBatch {
     this.#offset = 0;
   }
 
-  #u8(value: number): void {
+  #writeU8(value: number): void {
     this.#block[this.#offset] = value;
     this.#offset += 1;
   }
 
-  #uint(value: number): void {
+  #writeUint(value: number): void {
     this.#offset = writeVarint(this.#block, this.#offset, value);
   }
 
   #writeText(text: string): void {
     const length = Buffer.byteLength(text);
-    this.#uint(length);
+    this.#writeUint(length);
     this.#offset += this.#block.write(text, this.#offset, length, 'utf8');
   }
 
   #writeBytes(bytes: Uint8Array): void {
-    this.#uint(bytes.byteLength);
+    this.#writeUint(bytes.byteLength);
     this.#block.set(bytes, this.#offset);
     this.#offset += bytes.byteLength;
   }
@@ -225,7 +225,7 @@ function hasSameContent(frame: StreamMessageFrame, other: StreamMessageFrame): b
   );
 }
 
-function tooLarge(bytes: number): WireError {
+function tooLargeError(bytes: number): WireError {
   const text = `a message of ${bytes} bytes is more than the ${limits.messageBytesMax} that a connection takes`;
   return new WireError('resourceExhausted', text);
 }
@@ -297,7 +297,7 @@ class FrameReader extends ByteReader {
   readFrame(previousFrame: Frame | undefined): Frame {
     const code = this.u8();
     if (code === repeatCode) return this.#readRepeatFrame(previousFrame);
-    const type = types[code];
+    const type = frameTypes[code];
     switch (type) {
       case 'request':
       case 'streamOpen': {
@@ -305,7 +305,7 @@ class FrameReader extends ByteReader {
         const deadline = this.uint();
         const deadlineMs = deadline === noDeadline ? Number.POSITIVE_INFINITY : deadline;
         const method = this.text();
-        const trace = this.#trace();
+        const trace = this.#readTrace();
         return { type, id, method, message: this.#readMessage(), deadlineMs, trace };
       }
       case 'response':
@@ -315,12 +315,12 @@ class FrameReader extends ByteReader {
         return { type, id: this.uint(), error: this.#readError() };
       case 'streamMessage': {
         const id = this.uint();
-        const trace = this.#trace();
+        const trace = this.#readTrace();
         return { type, id, message: this.#readMessage(), trace };
       }
       case 'datagram': {
         const method = this.text();
-        const trace = this.#trace();
+        const trace = this.#readTrace();
         return { type, method, message: this.#readMessage(), trace };
       }
       default:
@@ -360,7 +360,7 @@ class FrameReader extends ByteReader {
     return frame;
   }
 
-  #trace(): string | undefined {
+  #readTrace(): string | undefined {
     const text = this.text('latin1');
     return text === '' ? undefined : text;
   }

@@ -8,6 +8,6 @@ export { closeCodes, limits } from './limits.js';
 export { createLinks } from './links.js';
 export { MachineDownError } from './machine-down.js';
 export * from './query.js';
-export { queryTimeoutMs, type Timeout, withQueryTimeout } from './query-timeout.js';
+export { queryTimeoutMs, type TimeoutResult, withQueryTimeout } from './query-timeout.js';
 export { serveWire } from './server.js';
 export { bigVarintBytes, varintBytes, writeBigVarint, writeVarint } from './varint.js';

@@ -49,7 +49,7 @@ function combineFaults(linkFaults: readonly LinkFault[], kind: string): LinkFaul
   if (firstFault === undefined || otherFaults.length === 0) return firstFault;
   const sum = (field: 'delayMs' | 'jitterMs') => matchingFaults.reduce((ms, fault) => ms + (fault[field] ?? 0), 0);
   const combinedRate = (field: 'lossRate' | 'duplicateRate' | 'reorderRate') =>
-    1 - matchingFaults.reduce((unaffected, fault) => unaffected * (1 - (fault[field] ?? 0)), 1);
+    1 - matchingFaults.reduce((passRate, fault) => passRate * (1 - (fault[field] ?? 0)), 1);
   const bandwidths = matchingFaults.flatMap(({ bandwidthBytesPerSecond: rate }) =>
     rate === undefined ? [] : [rate],
   );

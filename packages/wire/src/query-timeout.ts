@@ -13,7 +13,7 @@ const overloadSlowdown = 3;
 
 export type QueryWorld = Pick<World, 'clock' | 'timers' | 'disk'>;
 
-export interface Timeout {
+export interface TimeoutResult {
   readonly waitedMs: number;
   readonly isOverloaded: boolean;
 }
@@ -46,7 +46,7 @@ export class LoadAdjustedTimer {
     return this.#countedMs;
   }
 
-  timeout(): Timeout {
+  timeoutResult(): TimeoutResult {
     const waitedMs = this.#world.clock.monotonicMs() - this.#startedAtMs;
     return { waitedMs, isOverloaded: waitedMs >= overloadSlowdown * this.#countedMs };
   }
@@ -60,12 +60,12 @@ export async function withQueryTimeout<T>(
   world: QueryWorld,
   work: (signal: AbortSignal) => Promise<T>,
   timeoutMs: number = queryTimeoutMs,
-): Promise<{ readonly value: T } | Timeout> {
+): Promise<{ readonly value: T } | TimeoutResult> {
   const controller = new AbortController();
   const timer = new LoadAdjustedTimer(world);
   const waitForTimeout = async () => {
     for (let countedMs = 0; countedMs < timeoutMs && !controller.signal.aborted; ) countedMs = await timer.tick();
-    return timer.timeout();
+    return timer.timeoutResult();
   };
   try {
     return await Promise.race([work(controller.signal).then((value) => ({ value })), waitForTimeout()]);
@@ -82,10 +82,10 @@ interface LoadSample {
 }
 
 /** Concurrent queries share one sample per tick. */
-const samples = new WeakMap<World['disk'], LoadSample>();
+const loadSamples = new WeakMap<World['disk'], LoadSample>();
 
 function currentSlowdown({ clock, disk }: QueryWorld): Promise<number> {
-  const previousSample = samples.get(disk);
+  const previousSample = loadSamples.get(disk);
   const sampledAtMs = clock.monotonicMs();
   if (previousSample !== undefined && sampledAtMs - previousSample.sampledAtMs < tickMs) return previousSample.slowdown;
   const cpus = previousSample?.cpus ?? readProc(disk, 'stat').then((text) => text.match(/^cpu\d/gm)?.length ?? 0);
@@ -96,7 +96,7 @@ function currentSlowdown({ clock, disk }: QueryWorld): Promise<number> {
     const otherRunnable = Number(/(\d+)\//.exec(await readProc(disk, 'loadavg'))?.[1] ?? 1) - 1;
     return Math.min(slowdownMax, Math.max(1, otherRunnable / cpuCount));
   });
-  samples.set(disk, { sampledAtMs, cpus, slowdown });
+  loadSamples.set(disk, { sampledAtMs, cpus, slowdown });
   return slowdown;
 }
 

@@ -115,10 +115,10 @@ async function waitForFailureReason(
       if (await Promise.race([downCheck, false])) return 'down';
     }
     if (countedMs < (client.connected ? connectedTimeoutMs : timeoutMs)) continue;
-    const { isOverloaded, waitedMs } = timer.timeout();
+    const { isOverloaded, waitedMs } = timer.timeoutResult();
     if (!isOverloaded || waitedMs >= busyTimeoutMs) break;
   }
-  return timer.timeout().isOverloaded ? 'busy' : 'unresponsive';
+  return timer.timeoutResult().isOverloaded ? 'busy' : 'unresponsive';
 }
 
 /** Returns one clause per reason, such as `etcd-raft-0, etcd-raft-1 are down`. */

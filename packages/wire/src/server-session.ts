@@ -14,7 +14,7 @@ import {
 import { type Frame, ProtocolError } from './frame.js';
 import { closeCodes, limits } from './limits.js';
 import { type FrameLabel, labelOf, responseLabel, Session } from './session.js';
-import { StreamEnd, streamPort } from './stream.js';
+import { StreamEnd, createStreamPort } from './stream.js';
 
 /** All methods of a listener with their services. */
 export interface MethodTable {
@@ -90,7 +90,7 @@ export class ServerSession {
       onOpen: () => undefined,
       onFrame: (frame) => this.#onFrame(frame),
       onClose: () => this.#handleClose(),
-      sweep: (nowMs) => this.#expireDeadlines(nowMs),
+      expireDeadlines: (nowMs) => this.#expireDeadlines(nowMs),
       contentOf: (frame) => this.#contentOf(frame),
       quietMs: () => (this.hasRunningRequests || this.#streams.size > 0 ? limits.serverQuietMs : limits.serverIdleQuietMs),
     });
@@ -155,24 +155,24 @@ export class ServerSession {
     const call = new ServerCall(this.#session, frame, this.#context.world.clock.monotonicMs());
     const registration = this.#methods.unary.get(method);
     try {
-      if (registration === undefined) throw unknownMethod(method);
+      if (registration === undefined) throw unknownMethodError(method);
       this.#requireCapacity(this.#requests.size, limits.requestsMax, 'requests');
       registration.service.authorize?.(call.peer, method);
     } catch (failure) {
       // Labels the message by its method alone, so that the content of a refused message is never decoded.
       const label = { kind: method, key: '', trace };
       this.#session.reportReceived(frame, label);
-      this.#respondWithError(id, this.#wireError(failure, call), label);
+      this.#respondWithError(id, this.#toWireError(failure, call), label);
       return;
     }
     const label = labelOf(registration.service.describe, method, message, trace);
     this.#requests.set(id, call);
     this.#session.reportReceived(frame, label);
-    this.#session.sweepBy(call.deadlineAtMs);
-    void this.#serve(registration.handler, frame, call, label);
+    this.#session.registerDeadline(call.deadlineAtMs);
+    void this.#serveRequest(registration.handler, frame, call, label);
   }
 
-  async #serve(
+  async #serveRequest(
     handler: UnaryHandler,
     { id, message }: Frame & { type: 'request' },
     call: ServerCall,
@@ -181,7 +181,7 @@ export class ServerSession {
     try {
       this.#respond(id, await handler(message, call), label);
     } catch (failure) {
-      this.#respondWithError(id, this.#wireError(failure, call), label);
+      this.#respondWithError(id, this.#toWireError(failure, call), label);
     } finally {
       this.#requests.delete(id);
     }
@@ -207,13 +207,13 @@ export class ServerSession {
     const call = new ServerCall(this.#session, frame, this.#context.world.clock.monotonicMs());
     const registration = this.#methods.stream.get(method);
     try {
-      if (registration === undefined) throw unknownMethod(method);
+      if (registration === undefined) throw unknownMethodError(method);
       this.#requireCapacity(this.#streams.size, limits.streamsMax, 'streams');
       registration.service.authorize?.(call.peer, method);
     } catch (failure) {
       const label = { kind: method, key: '', trace };
       this.#session.reportReceived(frame, label);
-      const error = this.#wireError(failure, call);
+      const error = this.#toWireError(failure, call);
       this.#session.sendFailure({ type: 'streamFail', id, error }, responseLabel(label, error.code));
       return;
     }
@@ -223,13 +223,13 @@ export class ServerSession {
       this.#streams.delete(id);
       call.abort(new WireError('canceled', 'the stream is over'));
     };
-    const port = streamPort(this.#session, id, (sent, sentTrace) =>
-      labelOf(describe, method, sent, sentTrace),
+    const port = createStreamPort(this.#session, id, (sentMessage, sentTrace) =>
+      labelOf(describe, method, sentMessage, sentTrace),
     );
     const end = new StreamEnd(onFinished, port);
     this.#streams.set(id, { end, call, label });
     this.#session.reportReceived(frame, label);
-    this.#session.sweepBy(call.deadlineAtMs);
+    this.#session.registerDeadline(call.deadlineAtMs);
     void this.#serveStream(registration.handler, end, message, call);
   }
 
@@ -238,7 +238,7 @@ export class ServerSession {
       await handler(end, message, call);
       end.end();
     } catch (failure) {
-      if (!end.isFinished) end.fail(this.#wireError(failure, call));
+      if (!end.isFinished) end.fail(this.#toWireError(failure, call));
     }
   }
 
@@ -287,7 +287,7 @@ export class ServerSession {
   }
 
   /** Converts an error for the caller. Unexpected errors are logged here and sent as `internal`. */
-  #wireError(failure: unknown, call: ServerCall): WireError {
+  #toWireError(failure: unknown, call: ServerCall): WireError {
     if (failure instanceof WireError) return failure;
     this.#context.telemetry.log.error(
       { method: call.method, from: call.from, trace: call.trace, error: failure },
@@ -325,6 +325,6 @@ function shutdownError(): WireError {
   return new WireError('unavailable', 'the server stops; ask another', { retryable: true });
 }
 
-function unknownMethod(method: string): WireError {
+function unknownMethodError(method: string): WireError {
   return new WireError('unimplemented', `no such method: ${method}`);
 }

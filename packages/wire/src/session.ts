@@ -17,7 +17,7 @@ export interface SessionHandlers {
    */
   onClose(reason: string, wasAbrupt: boolean): void;
   /** Ends everything whose deadline has passed. Returns the earliest remaining deadline, or infinity. */
-  sweep(nowMs: number): number;
+  expireDeadlines(nowMs: number): number;
   /** Time without any message after which this side sends a ping. */
   quietMs(): number;
   /** Decodes a frame for an operator. Returns undefined if its content must not be shown. */
@@ -136,7 +136,7 @@ export class Session {
    * Ensures that deadlines are checked at this time. A single timer waits for the earliest deadline, and it
    * is not reset when a request finishes in time.
    */
-  sweepBy(deadlineAtMs: number): void {
+  registerDeadline(deadlineAtMs: number): void {
     if (this.#isClosed || deadlineAtMs >= this.#sweepAtMs) return;
     const { timers, clock } = this.#context.world;
     this.#sweepTimer?.cancel();
@@ -144,7 +144,7 @@ export class Session {
     const delayMs = Math.max(limits.sweepIntervalMs, deadlineAtMs - clock.monotonicMs() + 1);
     this.#sweepTimer = timers.setTimeout(() => {
       this.#sweepAtMs = Number.POSITIVE_INFINITY;
-      this.sweepBy(this.#handlers.sweep(clock.monotonicMs()));
+      this.registerDeadline(this.#handlers.expireDeadlines(clock.monotonicMs()));
     }, delayMs);
   }
 

@@ -84,7 +84,7 @@ export class StreamEnd implements WireStream {
     return false;
   }
 
-  writable(): Promise<void> {
+  waitUntilWritable(): Promise<void> {
     if (this.isFinished || this.#queuedBytes === 0) return Promise.resolve();
     return new Promise((resolve) => this.#writableWaiters.push(resolve));
   }
@@ -173,9 +173,9 @@ export class StreamEnd implements WireStream {
   #flush(): void {
     const port = this.#port;
     if (port === undefined || this.isFinished) return;
-    let sent = 0;
-    for (; sent < this.#queue.length && this.#creditBytes > 0; sent += 1) {
-      const queuedItem = this.#queue[sent];
+    let sentCount = 0;
+    for (; sentCount < this.#queue.length && this.#creditBytes > 0; sentCount += 1) {
+      const queuedItem = this.#queue[sentCount];
       if (queuedItem === undefined) break;
       const cost = creditCostOf(queuedItem.message);
       this.#creditBytes -= cost;
@@ -188,7 +188,7 @@ export class StreamEnd implements WireStream {
         return;
       }
     }
-    if (sent > 0) this.#queue.splice(0, sent);
+    if (sentCount > 0) this.#queue.splice(0, sentCount);
     if (this.#queue.length > 0) return;
     for (const wake of this.#writableWaiters.splice(0)) wake();
     if (!this.#endQueued || this.#endSent) return;
@@ -209,7 +209,7 @@ export class StreamEnd implements WireStream {
 }
 
 /** Connects a stream to its session. */
-export function streamPort(
+export function createStreamPort(
   session: Session,
   id: number,
   labelMessage: (message: Message, trace: string | undefined) => FrameLabel,

@@ -10,10 +10,10 @@ t.test('listeners are notified only of changed values, also through a derived va
   const liveList = new LiveValue(['a']);
   const liveLength = mapLiveValue(liveList, (names) => names.length);
   const notifications: string[][] = [];
-  const stop = liveList.onChange((names) => notifications.push(names));
+  const unsubscribe = liveList.onChange((names) => notifications.push(names));
   liveList.set(['a']);
   liveList.set(['a', 'b']);
-  stop();
+  unsubscribe();
   liveList.set([]);
   t.strictSame(notifications, [['a', 'b']]);
   t.equal(currentValueOf(liveLength), 0);
@@ -33,7 +33,7 @@ t.test("an entry's resource is reused until its entry changes or is removed", as
   );
 });
 
-async function serve(hosts: SimulatedHosts, name: string): Promise<void> {
+async function startServer(hosts: SimulatedHosts, name: string): Promise<void> {
   const host = hosts.createHost(name);
   const service: WireService = {
     unary: { name: () => host.world.timers.sleep(100).then(() => ({ head: name, payload: noBytes })) },
@@ -45,7 +45,7 @@ async function serve(hosts: SimulatedHosts, name: string): Promise<void> {
 t.test('a client fails over without losing requests when its server is unlisted', async (t) => {
   const hosts = new SimulatedHosts();
   await hosts.run(async () => {
-    for (const name of ['a', 'b', 'c']) await serve(hosts, name);
+    for (const name of ['a', 'b', 'c']) await startServer(hosts, name);
     const addresses = new LiveValue(addressesOf('a'));
     const client = hosts.dial(hosts.createHost('client'), [], { addresses, onLost: () => t.fail('no loss') });
     const requestServerName = async () => (await client.request('name', emptyMessage)).head;
@@ -68,7 +68,7 @@ t.test('a client fails over without losing requests when its server is unlisted'
 t.test('a connection that is being opened to a removed server is not used', async (t) => {
   const hosts = new SimulatedHosts();
   await hosts.run(async () => {
-    for (const name of ['a', 'b']) await serve(hosts, name);
+    for (const name of ['a', 'b']) await startServer(hosts, name);
     const addresses = new LiveValue(addressesOf('a'));
     const client = hosts.dial(hosts.createHost('client'), [], { addresses });
     addresses.set(addressesOf('b'));

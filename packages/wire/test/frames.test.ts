@@ -4,7 +4,7 @@ import { WireError } from '../src/contract.js';
 import { decodeFrames, type Frame, FrameBatch, ProtocolError, protocolVersion } from '../src/frame.js';
 import { type Message, noBytes } from '../src/index.js';
 import { limits } from '../src/limits.js';
-import { SimulatedHosts, tlsOf } from './two-hosts.js';
+import { SimulatedHosts, fakeTls } from './two-hosts.js';
 
 fc.configureGlobal({ seed: 1 });
 
@@ -17,7 +17,7 @@ const decode = (bytes: Uint8Array) => [...decodeFrames(bytes)].map(({ frame }) =
 const arbitraryHead = fc.oneof(fc.constant(null), fc.boolean(), fc.integer(), fc.string(), fc.array(fc.integer()));
 const arbitraryMessage = fc.record({ head: arbitraryHead, payload: fc.uint8Array({ maxLength: 64 }) });
 const arbitraryId = fc.integer({ min: 1, max: 2 ** 40 });
-const traces = fc.option(fc.stringMatching(/^00-[0-9a-f]{32}-[0-9a-f]{16}-01$/), { nil: undefined });
+const arbitraryTrace = fc.option(fc.stringMatching(/^00-[0-9a-f]{32}-[0-9a-f]{16}-01$/), { nil: undefined });
 const arbitraryDeadline = fc.oneof(fc.integer({ min: 0, max: 1e9 }), fc.constant(Number.POSITIVE_INFINITY));
 const arbitraryFrame: fc.Arbitrary<Frame> = fc.oneof(
   fc.record({
@@ -26,15 +26,15 @@ const arbitraryFrame: fc.Arbitrary<Frame> = fc.oneof(
     method: fc.string(),
     message: arbitraryMessage,
     deadlineMs: arbitraryDeadline,
-    trace: traces,
+    trace: arbitraryTrace,
   }),
   fc.record({ type: fc.constant('response' as const), id: arbitraryId, message: arbitraryMessage }),
-  fc.record({ type: fc.constant('streamMessage' as const), id: arbitraryId, message: arbitraryMessage, trace: traces }),
+  fc.record({ type: fc.constant('streamMessage' as const), id: arbitraryId, message: arbitraryMessage, trace: arbitraryTrace }),
   fc.record({
     type: fc.constant('datagram' as const),
     method: fc.string(),
     message: arbitraryMessage,
-    trace: traces,
+    trace: arbitraryTrace,
   }),
   fc.record({ type: fc.constant('window' as const), id: arbitraryId, bytes: fc.integer({ min: 1, max: 2 ** 21 }) }),
   fc.record({ type: fc.constantFrom('cancel' as const, 'streamEnd' as const), id: arbitraryId }),
@@ -43,45 +43,45 @@ const arbitraryFrame: fc.Arbitrary<Frame> = fc.oneof(
 
 t.test('frames are decoded as they were encoded, however many are sent together', async () => {
   fc.assert(
-    fc.property(fc.array(arbitraryFrame, { minLength: 1, maxLength: 20 }), (sent) => {
-      t.strictSame(decode(encode(...sent)), structuredClone(sent));
+    fc.property(fc.array(arbitraryFrame, { minLength: 1, maxLength: 20 }), (sentFrames) => {
+      t.strictSame(decode(encode(...sentFrames)), structuredClone(sentFrames));
     }),
     { numRuns: 200 },
   );
 });
 
 t.test('large payloads are not copied, and keep their order in the batch', async (t) => {
-  const small = { type: 'response', id: 1, message: { head: 'a', payload: new Uint8Array([1, 2]) } } as const;
+  const smallFrame = { type: 'response', id: 1, message: { head: 'a', payload: new Uint8Array([1, 2]) } } as const;
   const largeFrame = {
     type: 'response',
     id: 2,
     message: { head: null, payload: new Uint8Array(20_000).fill(7) },
   } as const;
   const batch = new FrameBatch();
-  for (const frame of [small, largeFrame, small]) batch.add(frame);
+  for (const frame of [smallFrame, largeFrame, smallFrame]) batch.add(frame);
   const size = batch.bytes;
   const parts = batch.take();
   t.ok(parts.includes(largeFrame.message.payload));
   t.equal(batch.bytes, 0);
   const bytes = new Uint8Array(Buffer.concat(parts));
   t.equal(bytes.byteLength, size);
-  t.strictSame(decode(bytes), [small, largeFrame, small]);
+  t.strictSame(decode(bytes), [smallFrame, largeFrame, smallFrame]);
 });
 
 t.test('a message for many streams is sent once, and decoded to one object', async (t) => {
   const message = { head: null, payload: new Uint8Array(300).fill(7) };
   const messageFrame = (id: number): Frame => ({ type: 'streamMessage', id, message, trace: undefined });
-  const sent = [
+  const sentFrames = [
     messageFrame(1),
     messageFrame(2),
     messageFrame(300),
     { type: 'streamEnd', id: 1 } as const,
     messageFrame(4),
   ];
-  const bytes = encode(...sent);
+  const bytes = encode(...sentFrames);
   t.ok(bytes.byteLength < 2 * 350);
   const decoded = decode(bytes);
-  t.strictSame(decoded, sent);
+  t.strictSame(decoded, sentFrames);
   const payloads = decoded.flatMap((frame) =>
     frame.type === 'streamMessage' ? [frame.message.payload] : [],
   );
@@ -125,7 +125,7 @@ async function expectProtocolError(t: Test, ...frames: readonly Frame[]): Promis
     await hosts.serve(serverHost, [{ unary: { hang }, stream: { flow: () => hang().then(() => undefined) } }]);
     const connection = await clientHost.world.network.connect({
       address: { host: 'a', port: 1 },
-      tls: tlsOf('b'),
+      tls: fakeTls('b'),
       messageBytesMax: limits.messageBytesMax,
       timeoutMs: 1_000,
     });

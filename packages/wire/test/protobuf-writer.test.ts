@@ -12,12 +12,12 @@ const cases: Readonly<Record<string, readonly [write: (writer: ProtobufWriter) =
 
 for (const [name, [write, expectedHex]] of Object.entries(cases))
   t.test(`${name} is written correctly, also if the buffer must grow for it`, async (t) => {
-    const wrong: number[] = [];
+    const failingFillLevels: number[] = [];
     for (let prefilledBytes = 0; prefilledBytes <= 1_100; prefilledBytes += 1) {
       const writer = new ProtobufWriter();
       for (let at = 0; at < prefilledBytes; at += 1) writer.varint(7);
       write(writer);
-      if (Buffer.from(writer.take()).toString('hex') !== expectedHex + '07'.repeat(prefilledBytes)) wrong.push(prefilledBytes);
+      if (Buffer.from(writer.take()).toString('hex') !== expectedHex + '07'.repeat(prefilledBytes)) failingFillLevels.push(prefilledBytes);
     }
-    t.strictSame(wrong, []);
+    t.strictSame(failingFillLevels, []);
   });

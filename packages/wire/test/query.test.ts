@@ -15,26 +15,26 @@ function setUp(runnableCount = 0) {
   const readFile = async (path: string) =>
     Buffer.from(path === '/proc/stat' ? 'cpu 1\ncpu0 1\ncpu1 1\n' : `0.1 0.1 0.1 ${runnableCount + 1}/300 1\n`);
   const world = { ...caller.world, disk: { ...caller.world.disk, readFile } };
-  const serve = (name: string, delayMs: number) => {
+  const serveWithDelay = (name: string, delayMs: number) => {
     const host = hosts.createHost(name);
     const respond = () => host.world.timers.sleep(delayMs).then(() => ({ ...emptyMessage, head: name }));
     return hosts.serve(host, [{ unary: { read: respond } }]);
   };
   const dialTarget = (name: string) => ({ name, client: hosts.dial(caller, [name]) });
-  const timed = async <T>(work: Promise<T>) => {
+  const measure = async <T>(work: Promise<T>) => {
     const startMs = world.clock.monotonicMs();
     return { result: await work, tookMs: world.clock.monotonicMs() - startMs };
   };
-  return { hosts, caller, world, serve, dialTarget, timed };
+  return { hosts, caller, world, serveWithDelay, dialTarget, measure };
 }
 
 t.test('a query returns the responses that arrived, and a reason for each missing component', async (t) => {
-  const { hosts, world, serve, dialTarget, timed } = setUp();
+  const { hosts, world, serveWithDelay, dialTarget, measure } = setUp();
   await hosts.run(async () => {
-    await serve('quick', 5);
-    await serve('slow', 2_000);
+    await serveWithDelay('quick', 5);
+    await serveWithDelay('slow', 2_000);
     hosts.createHost('dead');
-    const { result, tookMs } = await timed(
+    const { result, tookMs } = await measure(
       queryComponents(world, ['quick', 'slow', 'dead'].map(dialTarget), sendRead),
     );
     t.strictSame(result, {
@@ -49,23 +49,23 @@ t.test('a query returns the responses that arrived, and a reason for each missin
 });
 
 t.test('a dead component is reported as down immediately, and responds right after a restart', async (t) => {
-  const { hosts, world, serve, dialTarget, timed } = setUp();
+  const { hosts, world, serveWithDelay, dialTarget, measure } = setUp();
   await hosts.run(async () => {
     hosts.createHost('a');
     const restartedTarget = dialTarget('a');
     await world.timers.sleep(60_000);
-    const { result, tookMs } = await timed(queryComponent(world, restartedTarget, sendRead));
+    const { result, tookMs } = await measure(queryComponent(world, restartedTarget, sendRead));
     t.strictSame([result, tookMs <= 100], [{ name: 'a', reason: 'down' }, true]);
-    await serve('a', 5);
+    await serveWithDelay('a', 5);
     t.strictSame(await queryComponent(world, restartedTarget, sendRead), { name: 'a', value: 'a' });
   });
 });
 
 t.test('load extends the timeout, and a component that still times out is reported as busy', async (t) => {
-  const { hosts, world, serve, dialTarget } = setUp(12);
+  const { hosts, world, serveWithDelay, dialTarget } = setUp(12);
   await hosts.run(async () => {
-    await serve('slow', 2_000);
-    await serve('slower', 30_000);
+    await serveWithDelay('slow', 2_000);
+    await serveWithDelay('slower', 30_000);
     t.strictSame(await queryComponents(world, ['slow', 'slower'].map(dialTarget), sendRead), {
       values: [{ name: 'slow', value: 'slow' }],
       missing: [{ name: 'slower', reason: 'busy' }],
@@ -83,7 +83,7 @@ t.test('load extends the timeout, and a component that still times out is report
 t.test(
   'a query does not wait for a host that is known to be down, or if another address responds',
   async (t) => {
-    const { hosts, caller, world, serve, timed } = setUp();
+    const { hosts, caller, world, serveWithDelay, measure } = setUp();
     const { network, timers } = caller.world;
     const connect: typeof network.connect = async (options) => {
       if (options.address.host === 'cut') await timers.sleep(50_000);
@@ -91,9 +91,9 @@ t.test(
     };
     const partitionedCaller = { ...caller, world: { ...caller.world, network: { ...network, connect } } };
     await hosts.run(async () => {
-      await serve('a', 5);
+      await serveWithDelay('a', 5);
       const partitionedTarget = { name: 'cut', client: hosts.dial(partitionedCaller, ['cut']) };
-      const downQuery = await timed(queryComponent(world, partitionedTarget, sendRead, { isDown: async () => true }));
+      const downQuery = await measure(queryComponent(world, partitionedTarget, sendRead, { isDown: async () => true }));
       t.strictSame([downQuery.result, downQuery.tookMs <= 250], [{ name: 'cut', reason: 'down' }, true]);
       for (let attempt = 0; attempt < 8; attempt += 1) {
         const client = hosts.dial(partitionedCaller, ['cut', 'a'], { overlapsAttempts: true });

@@ -32,14 +32,14 @@ export class SimulatedHosts {
   serve(host: Host, services: readonly WireService[], port = 1) {
     return serveWire(host, {
       address: { host: host.world.host, port },
-      tls: tlsOf(host.world.host),
+      tls: fakeTls(host.world.host),
       services,
     });
   }
 
-  dial(host: Host, to: readonly string[], options: Partial<DialOptions> = {}) {
-    const addresses = to.map((name) => ({ host: name, port: 1 }));
-    return dialWire(host, { addresses, tls: tlsOf(host.world.host), to: 'server', ...options });
+  dial(host: Host, serverNames: readonly string[], options: Partial<DialOptions> = {}) {
+    const addresses = serverNames.map((name) => ({ host: name, port: 1 }));
+    return dialWire(host, { addresses, tls: fakeTls(host.world.host), to: 'server', ...options });
   }
 
   async run(body: () => Promise<void>, untilMs = 120_000): Promise<void> {
@@ -54,6 +54,6 @@ export class SimulatedHosts {
   }
 }
 
-export function tlsOf(commonName: string): TlsMaterial {
+export function fakeTls(commonName: string): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: ['testers'] } };
 }

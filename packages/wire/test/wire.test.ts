@@ -13,7 +13,7 @@ t.test('responses that arrive out of order are matched to their requests', async
   const hosts = new SimulatedHosts();
   const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   await hosts.run(async () => {
-    const slow: WireService = {
+    const slowService: WireService = {
       unary: {
         later: async (request) => {
           await a.world.timers.sleep(Number(request.head));
@@ -21,7 +21,7 @@ t.test('responses that arrive out of order are matched to their requests', async
         },
       },
     };
-    await hosts.serve(a, [slow]);
+    await hosts.serve(a, [slowService]);
     const client = hosts.dial(b, ['a']);
     const responses = await Promise.all(
       [30, 10, 20].map((ms) => client.request('later', buildMessage(ms, new Uint8Array([ms])))),
@@ -236,11 +236,11 @@ t.test('a stopping server refuses new requests and finishes accepted ones', asyn
     const watch = client.openStream('watch', buildMessage(null));
     const inFlightRequest = client.request('who', buildMessage(null));
     await c.world.timers.sleep(50);
-    const stopped = servers.get(firstServer)?.close();
+    const shutdown = servers.get(firstServer)?.close();
     await t.rejects(watch[Symbol.asyncIterator]().next(), { code: 'unavailable', retryable: true });
     t.equal((await inFlightRequest).head, firstServer, 'the stopping server responds');
     t.not((await client.request('who', buildMessage(null))).head, firstServer);
-    await stopped;
+    await shutdown;
   });
 });
 
@@ -277,9 +277,9 @@ t.test('a client that was refused for 4 s connects within 250 ms after the serve
       const client = hosts.dial(b, ['a']);
       await b.world.timers.sleep(4_000);
       const server = await hosts.serve(a, [echoService]);
-      const startedMs = b.world.clock.monotonicMs();
+      const startedAtMs = b.world.clock.monotonicMs();
       await client.request('echo', buildMessage(1));
-      const tookMs = b.world.clock.monotonicMs() - startedMs;
+      const tookMs = b.world.clock.monotonicMs() - startedAtMs;
       t.ok(tookMs < 250, `answered after ${tookMs} ms`);
       await client.close();
       await server.close(0);
@@ -293,11 +293,11 @@ t.test('a slow reader is disconnected with a clear error, and memory stays bound
   const chunk = new Uint8Array(64 * 1024);
   await hosts.run(async () => {
     let queuedBytesMax = 0;
-    let sent = 0;
+    let sentCount = 0;
     const stream: WireService['stream'] = {
       flow: async (serverStream) => {
-        while (serverStream.send(buildMessage(sent, chunk))) {
-          sent += 1;
+        while (serverStream.send(buildMessage(sentCount, chunk))) {
+          sentCount += 1;
           queuedBytesMax = Math.max(queuedBytesMax, serverStream.queuedBytes);
           await a.world.timers.sleep(1);
         }
@@ -322,7 +322,7 @@ t.test('a slow reader is disconnected with a clear error, and memory stays bound
       "the data within the stream's window arrives first",
     );
     t.ok(queuedBytesMax <= limits.streamQueueBytesMax + chunk.byteLength + 64);
-    t.ok(readCount < sent);
+    t.ok(readCount < sentCount);
   });
 });
 
@@ -398,12 +398,12 @@ t.test('a connection is pinged often only while a caller waits for a response', 
   const hosts = new SimulatedHosts();
   const [a, b] = [hosts.createHost('a'), hosts.createHost('b')];
   const { world } = b;
-  let sent = 0;
+  let sentCount = 0;
   const connect: Network['connect'] = async (options) => {
     const connection = await world.network.connect(options);
     const send = connection.send.bind(connection);
     connection.send = (parts) => {
-      sent += 1;
+      sentCount += 1;
       send(parts);
     };
     return connection;
@@ -417,22 +417,22 @@ t.test('a connection is pinged often only while a caller waits for a response', 
   await hosts.run(async () => {
     await hosts.serve(a, [quietService]);
     const client = hosts.dial(countingHost, ['a']);
-    const sentWithin = async (ms: number) => {
+    const countSendsDuring = async (ms: number) => {
       await timers.sleep(5_000);
-      const countBefore = sent;
+      const countBefore = sentCount;
       await timers.sleep(ms);
-      return sent - countBefore;
+      return sentCount - countBefore;
     };
     await client.request('echo', buildMessage(0));
-    t.equal(await sentWithin(20_000), 0, 'no pings while the connection is idle');
+    t.equal(await countSendsDuring(20_000), 0, 'no pings while the connection is idle');
 
     const stream = client.openStream('wait', buildMessage(0), { deadlineMs: 60_000 });
-    t.ok((await sentWithin(15_000)) >= 9, 'frequent pings while a stream is open');
+    t.ok((await countSendsDuring(15_000)) >= 9, 'frequent pings while a stream is open');
     stream.fail(new WireError('canceled', 'enough'));
-    t.equal(await sentWithin(20_000), 0, 'no pings after the stream has ended');
+    t.equal(await countSendsDuring(20_000), 0, 'no pings after the stream has ended');
 
     client.sendDatagram('note', buildMessage(0));
-    const pingCount = await sentWithin(20_000);
+    const pingCount = await countSendsDuring(20_000);
     t.ok(pingCount >= 3 && pingCount <= 5, `${pingCount} pings for datagrams`);
   });
 });

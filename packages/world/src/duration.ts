@@ -17,18 +17,18 @@ const nanosMax = 2n ** 63n;
  */
 export function parseDurationNanos(text: string): bigint | string {
   const invalidMessage = () => `time: invalid duration ${quote(text)}`;
-  const unsigned = text.replace(/^[+-]/, '');
-  if (unsigned === '0') return 0n;
-  if (unsigned === '') return invalidMessage();
+  const unsignedText = text.replace(/^[+-]/, '');
+  if (unsignedText === '0') return 0n;
+  if (unsignedText === '') return invalidMessage();
   let nanos = 0n;
-  for (const [, digits = '', fraction = '', unit = ''] of unsigned.matchAll(/(?!$)(\d*)\.?(\d*)([^\d.]*)/g)) {
-    const whole = BigInt(digits.replace(/^0+/, '').slice(0, 20));
-    if (digits + fraction === '' || whole > nanosMax) return invalidMessage();
-    const size = unitNanos.get(unit);
+  for (const [, digits = '', fraction = '', unit = ''] of unsignedText.matchAll(/(?!$)(\d*)\.?(\d*)([^\d.]*)/g)) {
+    const wholeUnits = BigInt(digits.replace(/^0+/, '').slice(0, 20));
+    if (digits + fraction === '' || wholeUnits > nanosMax) return invalidMessage();
+    const nanosPerUnit = unitNanos.get(unit);
     if (unit === '') return `time: missing unit in duration ${quote(text)}`;
-    if (size === undefined) return `time: unknown unit ${quote(unit)} in duration ${quote(text)}`;
+    if (nanosPerUnit === undefined) return `time: unknown unit ${quote(unit)} in duration ${quote(text)}`;
     const decimals = fraction.slice(0, 18);
-    nanos += whole * BigInt(size) + (BigInt(decimals) * BigInt(size)) / 10n ** BigInt(decimals.length);
+    nanos += wholeUnits * BigInt(nanosPerUnit) + (BigInt(decimals) * BigInt(nanosPerUnit)) / 10n ** BigInt(decimals.length);
     if (nanos > nanosMax) return invalidMessage();
   }
   if (text.startsWith('-')) return -nanos;

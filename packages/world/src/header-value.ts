@@ -15,7 +15,7 @@ export function encodeHeaderValue(text: string): string {
 const headerSafePattern = /^(?![ \t])[^\x00-\x1f\x7f]+(?<![ \t])$/;
 
 /** Whether a name passes through an HTTP header unchanged. Other names must not be sent. */
-export function survivesHeader(name: string): boolean {
+export function isHeaderSafe(name: string): boolean {
   return headerSafePattern.test(name);
 }
 

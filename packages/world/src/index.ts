@@ -1,7 +1,7 @@
 export { waitForAbort } from './aborted.js';
 export { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from './document.js';
 export { findProgramIn } from './find-program.js';
-export { truncateCloseReason, encodeHeaderValue, survivesHeader } from './header-value.js';
+export { truncateCloseReason, encodeHeaderValue, isHeaderSafe } from './header-value.js';
 export { Heap } from './heap.js';
 export { ObservedTime, setObservedTimeout } from './observed-time.js';
 export { installContainerNameLookup } from './real/container-names.adapter.js';
@@ -16,12 +16,12 @@ export { createInProcessNetwork } from './real/in-process-network.js';
 export { createRealWorld } from './real/index.js';
 export { ignoreErrorCodes, writeToPipe } from './real/named-pipe.adapter.js';
 export { identityOf } from './real/network.adapter.js';
-export { resetSocket, surviveAcceptErrors } from './real/socket.adapter.js';
+export { resetSocket, ignoreAcceptErrors } from './real/socket.adapter.js';
 export { realClock, realTimers } from './real/time.adapter.js';
 export type { DiskFaults } from './simulated/disk.js';
 export type { InFlightMessage, WireFaults } from './simulated/network.js';
 export { createSimulation, Simulation, type SimulationOptions } from './simulated/simulation.js';
-export { findScriptUtility, resizeCommand, terminalCommand, terminalReport } from './terminal-command.js';
+export { findScriptUtility, resizeCommand, terminalCommand, parseTerminalReport } from './terminal-command.js';
 export { timingsOf } from './timings.js';
 export {
   lineAt,

@@ -46,9 +46,9 @@ export function setObservedTimeout(
   const check = () => {
     const remainingMs = timeoutMs - observedTime.sample();
     // Expires in an immediate, so that Node.js first reads any response that waits in a socket.
-    timer = remainingMs > 0 ? wait(remainingMs) : timers.setImmediate(onTimeout);
+    timer = remainingMs > 0 ? scheduleCheck(remainingMs) : timers.setImmediate(onTimeout);
   };
-  const wait = (remainingMs: number) => timers.setTimeout(check, Math.min(checkEveryMs, remainingMs));
-  timer = wait(timeoutMs);
+  const scheduleCheck = (remainingMs: number) => timers.setTimeout(check, Math.min(checkEveryMs, remainingMs));
+  timer = scheduleCheck(timeoutMs);
   return { cancel: () => timer.cancel() };
 }

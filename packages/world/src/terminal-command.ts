@@ -29,11 +29,11 @@ export function terminalCommand(
   argv: readonly string[],
   options: { readonly report: string | number; readonly shell: string | undefined; readonly script?: string },
 ): readonly string[] {
-  const shell = options.shell === undefined ? 'unset SHELL' : `export SHELL=${quoteForShell(options.shell)}`;
+  const restoreShell = options.shell === undefined ? 'unset SHELL' : `export SHELL=${quoteForShell(options.shell)}`;
   const reportsToDescriptor = typeof options.report === 'number';
   const reportTarget = reportsToDescriptor ? `&${options.report}` : quoteForShell(options.report);
   const closeDescriptor = reportsToDescriptor ? `exec ${options.report}>&-; ` : '';
-  const shellLine = `echo "$$ $(command -p tty)" >${reportTarget}; ${closeDescriptor}${shell}; exec ${argv.map(quoteForShell).join(' ')}`;
+  const shellLine = `echo "$$ $(command -p tty)" >${reportTarget}; ${closeDescriptor}${restoreShell}; exec ${argv.map(quoteForShell).join(' ')}`;
   // `script` runs the line with $SHELL, so that must be a POSIX shell, whatever
   // SHELL the command itself gets.
   const { script = 'script' } = options;
@@ -52,7 +52,7 @@ export function resizeCommand(
 }
 
 /** Parses the report of terminalCommand; undefined while it is incomplete. */
-export function terminalReport(
+export function parseTerminalReport(
   text: string,
 ): { readonly pid: number; readonly terminal: string } | undefined {
   const [, pid = '', terminal = ''] = /^(\d+) (\/dev\/\S+)\n/.exec(text) ?? [];

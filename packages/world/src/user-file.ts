@@ -90,13 +90,13 @@ export function parseJsonText(text: string, reviver?: (key: string, value: unkno
     if (!(error instanceof SyntaxError)) throw error;
     // V8 either gives a position, or quotes the text around an unexpected token.
     const [, reason, position] = /^([^"]*?)(?: in JSON)? at position (\d+)/.exec(error.message) ?? [];
-    const line = lineAt(text, position === undefined ? unexpectedTokenAt(text) : Number(position));
+    const line = lineAt(text, position === undefined ? findUnexpectedToken(text) : Number(position));
     throw new UserFileError({ line }, reason === undefined ? 'not valid JSON' : `not valid JSON: ${reason}`);
   }
 }
 
 /** Bisects for the longest beginning of the text that has no unexpected token. */
-function unexpectedTokenAt(text: string): number {
+function findUnexpectedToken(text: string): number {
   const hasUnexpectedToken = (length: number) => {
     try {
       JSON.parse(text.slice(0, length));
@@ -119,7 +119,7 @@ export function lineAt(text: string, position: number): number {
   return text.slice(0, position).split(/\r\n?|\n/).length;
 }
 
-const utf8 = new TextDecoder('utf-8', { fatal: true });
+const utf8Decoder = new TextDecoder('utf-8', { fatal: true });
 
 /**
  * Decodes UTF-8, or UTF-16 with a byte order mark (YAML 1.2, 5.2). `createError` makes the error for other
@@ -128,7 +128,7 @@ const utf8 = new TextDecoder('utf-8', { fatal: true });
 export function decodeText(bytes: Uint8Array, createError: (reason: string, line: number) => Error): string {
   const encoding = detectEncoding(bytes);
   try {
-    const decoder = encoding === 'utf-8' ? utf8 : new TextDecoder(encoding, { fatal: true });
+    const decoder = encoding === 'utf-8' ? utf8Decoder : new TextDecoder(encoding, { fatal: true });
     return decoder.decode(bytes);
   } catch {
     const advice = 'it may be saved as Windows-1252 or Latin-1; save it as UTF-8';

@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
 
-const setUp = `ip link set lo up
+const containerSetupScript = `ip link set lo up
 mount -n -t tmpfs tmpfs /run
 touch /run/.containerenv
 mount -n -t tmpfs tmpfs /etc
@@ -13,8 +13,8 @@ exec "$@"`;
 
 /** Runs a command in new mount and network namespaces that look like a container to the DNS lookup code. */
 function runInContainer(...command: string[]) {
-  const user = process.getuid?.() === 0 ? [] : ['--map-root-user'];
-  const args = [...user, '--mount', '--net', 'sh', '-ec', setUp, 'sh', ...command];
+  const userNamespaceArgs = process.getuid?.() === 0 ? [] : ['--map-root-user'];
+  const args = [...userNamespaceArgs, '--mount', '--net', 'sh', '-ec', containerSetupScript, 'sh', ...command];
   return spawnSync('unshare', args, { encoding: 'utf8', timeout: 25_000 });
 }
 

@@ -2,7 +2,7 @@ import t from 'tap';
 import { durationMs, parseDurationNanos, parsePeriodMs } from '../src/duration.js';
 
 t.test('durations are parsed as in Go', async (t) => {
-  const valid = {
+  const validDurations = {
     '0': 0,
     '+0': 0,
     '1m500us': 60_000.5,
@@ -11,7 +11,7 @@ t.test('durations are parsed as in Go', async (t) => {
     '-1m30s': -90_000,
     '1μs': 0.001,
   };
-  for (const [text, expectedMs] of Object.entries(valid)) t.equal(durationMs(text), expectedMs, text);
+  for (const [text, expectedMs] of Object.entries(validDurations)) t.equal(durationMs(text), expectedMs, text);
   t.equal(parseDurationNanos('-9223372036854775808ns'), -(2n ** 63n));
   for (const text of ['', '-', 's', '.s', ' 1s', '9223372036854775808ns', '3000000h'])
     t.equal(parseDurationNanos(text), `time: invalid duration "${text}"`);

@@ -9,7 +9,7 @@ interface Item {
   position: number;
 }
 
-function setUp(): Heap<Item> {
+function createHeap(): Heap<Item> {
   return new Heap<Item>({
     isBefore: (a, b) => a.value < b.value,
     onMove: (item, at) => {
@@ -22,7 +22,7 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
   const arbitraryOperations = fc.array(fc.tuple(fc.constantFrom('push', 'pop', 'remove'), fc.nat(20)));
   fc.assert(
     fc.property(arbitraryOperations, (operations) => {
-      const heap = setUp();
+      const heap = createHeap();
       let expectedItems: Item[] = [];
       for (const [operation, value] of operations) {
         const itemToRemove = expectedItems[value % Math.max(1, expectedItems.length)];
@@ -47,7 +47,7 @@ t.test("pop() returns the smallest item, and the heap reports each item's curren
 });
 
 t.test('removing a position that does not exist changes nothing', async (t) => {
-  const heap = setUp();
+  const heap = createHeap();
   t.equal(heap.pop(), undefined);
   heap.push({ value: 1, position: 0 });
   t.equal(heap.removeAt(1), undefined);

@@ -14,7 +14,7 @@ async function sendRawRequest(port: number, lines: readonly string[]): Promise<s
   return responseChunks.join('');
 }
 
-const upgrade = (path: string) => [
+const upgradeRequest = (path: string) => [
   `GET ${path} HTTP/1.1`,
   'host: a',
   'connection: upgrade',
@@ -47,10 +47,10 @@ t.test('an error in a handler affects only its own client', async (t) => {
   const port = typeof address === 'object' && address !== null ? address.port : 0;
   for (const path of ['/', '/late']) {
     t.match(await sendRawRequest(port, plainRequest(path)), /^HTTP\/1.1 400 /, path);
-    t.match(await sendRawRequest(port, upgrade(path)), /^HTTP\/1.1 400 /, `upgrade of ${path}`);
+    t.match(await sendRawRequest(port, upgradeRequest(path)), /^HTTP\/1.1 400 /, `upgrade of ${path}`);
   }
   t.notMatch(await sendRawRequest(port, plainRequest('/begun')), /400/, 'a response that has begun is cut off');
-  t.notMatch(await sendRawRequest(port, upgrade('/begun')), /400/);
+  t.notMatch(await sendRawRequest(port, upgradeRequest('/begun')), /400/);
   t.equal(reportedErrors.length, 6, 'each failure is reported');
   t.match(await sendRawRequest(port, ['no request']), /^HTTP\/1.1 400 /);
   // `sendRawRequest` rejects if the connection is reset.

@@ -9,14 +9,14 @@ import {
 } from '../src/index.js';
 
 const { timers } = createRealWorld({ host: 'test' });
-const tls = (commonName: string, caPem = 'ca'): TlsMaterial => ({
+const fakeTls = (commonName: string, caPem = 'ca'): TlsMaterial => ({
   caPem,
   certPem: '',
   keyPem: '',
   identity: { commonName, organizations: ['o'] },
 });
 const address = { host: 'server', port: 0 };
-const connectOptions = { tls: tls('client'), messageBytesMax: 100, timeoutMs: 1_000 };
+const connectOptions = { tls: fakeTls('client'), messageBytesMax: 100, timeoutMs: 1_000 };
 
 interface ReceivedEvents {
   readonly messages: string[];
@@ -47,7 +47,7 @@ async function connectPair(overrides: Partial<ListenOptions> = {}) {
   const acceptedConnections: { connection: Connection; received: ReceivedEvents }[] = [];
   const listener = await network.listen({
     address,
-    tls: tls('server'),
+    tls: fakeTls('server'),
     messageBytesMax: 100,
     accept: (connection) => acceptedConnections.push({ connection, received: recordEvents(connection) }),
     ...overrides,
@@ -81,8 +81,8 @@ t.test("messages arrive completely, in order and asynchronously, with the sender
 
 t.test('connect() fails with a different CA, from another network, or with an aborted signal', async (t) => {
   const { network, listener } = await connectPair();
-  const to = { ...connectOptions, address: listener.address };
-  t.equal(await errorCodeOf(network.connect({ ...to, tls: tls('client', 'other') })), 'tls');
-  t.equal(await errorCodeOf(createInProcessNetwork(timers).connect(to)), 'refused');
-  t.equal(await errorCodeOf(network.connect({ ...to, signal: AbortSignal.abort() })), 'aborted');
+  const validOptions = { ...connectOptions, address: listener.address };
+  t.equal(await errorCodeOf(network.connect({ ...validOptions, tls: fakeTls('client', 'other') })), 'tls');
+  t.equal(await errorCodeOf(createInProcessNetwork(timers).connect(validOptions)), 'refused');
+  t.equal(await errorCodeOf(network.connect({ ...validOptions, signal: AbortSignal.abort() })), 'aborted');
 });

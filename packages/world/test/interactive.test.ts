@@ -149,13 +149,13 @@ t.test('a simulated process echoes its input until the input is closed', async (
   const { processes } = simulation.world('a');
   simulation.processes('a').define('cat', { exitCode: 4, echoes: true });
   let result: unknown;
-  const talk = async () => {
+  const runCat = async () => {
     const child = await processes.spawnInteractive({ command: 'cat', args: [], env: {}, workingDirectory: '/' });
     await child.write(encoder.encode('hello'));
     child.endInput();
     result = [await readAll(child.stdout), await child.exited];
   };
-  void talk();
+  void runCat();
   t.ok(await simulation.run({ untilMs: 1_000, until: () => result !== undefined }));
   t.strictSame(result, ['hello', { exitCode: 4, signal: null }]);
 });

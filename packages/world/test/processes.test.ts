@@ -36,16 +36,16 @@ t.test('a process group can be signalled after its leader exits, but not after a
 
 t.test('the `lifeline` option keeps stdin of the child open while its parent runs', async (t) => {
   const catOptions = { command: '/bin/cat', args: [], env: {}, workingDirectory: '/' };
-  const withLifeline = await processes.spawn({ ...catOptions, lifeline: true });
-  const withoutLifeline = await processes.spawn(catOptions);
+  const catWithLifeline = await processes.spawn({ ...catOptions, lifeline: true });
+  const catWithoutLifeline = await processes.spawn(catOptions);
   t.strictSame(
-    await withoutLifeline.exited,
+    await catWithoutLifeline.exited,
     { exitCode: 0, signal: null },
     'without a lifeline, cat reads end of file and exits',
   );
   await timers.sleep(100);
-  withLifeline.kill('SIGTERM');
-  t.strictSame(await withLifeline.exited, { exitCode: null, signal: 'SIGTERM' });
+  catWithLifeline.kill('SIGTERM');
+  t.strictSame(await catWithLifeline.exited, { exitCode: null, signal: 'SIGTERM' });
 });
 
 t.test(

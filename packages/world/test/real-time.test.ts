@@ -3,14 +3,14 @@ import { realTimers } from '../src/real/time.adapter.js';
 
 t.test('a timer of more than 24 days does not fire immediately', async (t) => {
   const firedTimers: string[] = [];
-  const stop = new AbortController();
+  const controller = new AbortController();
   const longTimer = realTimers.setTimeout(() => firedTimers.push('timer'), 2 ** 31);
-  const slept = realTimers.sleep(2 ** 40, stop.signal).then(() => firedTimers.push('sleep'));
+  const longSleep = realTimers.sleep(2 ** 40, controller.signal).then(() => firedTimers.push('sleep'));
   await realTimers.sleep(20);
   t.strictSame(firedTimers, []);
   longTimer.cancel();
-  stop.abort(new Error('enough'));
-  await t.rejects(slept, { message: 'enough' });
+  controller.abort(new Error('enough'));
+  await t.rejects(longSleep, { message: 'enough' });
 });
 
 t.test('one-second intervals fire together, even if they were started at different times', async (t) => {

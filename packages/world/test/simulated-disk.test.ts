@@ -44,17 +44,17 @@ t.test('synced data survive a power cut', async (t) => {
 });
 
 t.test('a power cut may keep, lose or tear unsynced writes, but never changes synced data', async (t) => {
-  const tail = `${'x'.repeat(512)}${'y'.repeat(512)}`;
+  const unsyncedText = `${'x'.repeat(512)}${'y'.repeat(512)}`;
   const syncedText = 'h'.repeat(512);
   const outcomes = await collectCrashOutcomes(async (disk) => {
     const file = await createSyncedFile(disk, syncedText);
-    await file.write(512, [toBytes(tail)]);
+    await file.write(512, [toBytes(unsyncedText)]);
   }, readTestFile);
   for (const content of outcomes) t.ok(content.startsWith(syncedText));
   t.ok(outcomes.includes(syncedText), 'lost');
-  t.ok(outcomes.includes(syncedText + tail), 'kept');
+  t.ok(outcomes.includes(syncedText + unsyncedText), 'kept');
   t.ok(
-    outcomes.some((content) => content !== syncedText && content !== syncedText + tail),
+    outcomes.some((content) => content !== syncedText && content !== syncedText + unsyncedText),
     'torn',
   );
 });

@@ -6,7 +6,7 @@ import { type Connection, createSimulation, type Simulation, type TlsMaterial } 
 const toBytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 const toText = (data: Uint8Array): string => new TextDecoder().decode(data);
 
-function tls(commonName: string): TlsMaterial {
+function fakeTls(commonName: string): TlsMaterial {
   return { caPem: '', certPem: '', keyPem: '', identity: { commonName, organizations: [] } };
 }
 
@@ -31,16 +31,16 @@ interface Pair {
 async function connectPair(simulation: Simulation): Promise<Pair> {
   const receivedMessages: string[] = [];
   const closeEvents: string[] = [];
-  const createHandlers = (who: string) => ({
+  const createHandlers = (side: string) => ({
     message: (data: Uint8Array) => void receivedMessages.push(toText(data)),
     drain: () => {},
-    close: (code: number) => void closeEvents.push(`${who} ${code}`),
+    close: (code: number) => void closeEvents.push(`${side} ${code}`),
   });
-  const server = simulation.world('b');
-  const listenOptions = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
+  const serverWorld = simulation.world('b');
+  const listenOptions = { address: { host: 'b', port: 1 }, tls: fakeTls('b'), messageBytesMax: 1000 };
   const client = await runUntilDone(simulation, async () => {
-    await server.network.listen({ ...listenOptions, accept: (end) => end.start(createHandlers('server')) });
-    return simulation.world('a').network.connect({ ...listenOptions, tls: tls('a'), timeoutMs: 1000 });
+    await serverWorld.network.listen({ ...listenOptions, accept: (end) => end.start(createHandlers('server')) });
+    return simulation.world('a').network.connect({ ...listenOptions, tls: fakeTls('a'), timeoutMs: 1000 });
   });
   client.start(createHandlers('client'));
   return { client, receivedMessages, closeEvents };
@@ -107,18 +107,18 @@ t.test('an interval repeats until it is cancelled; a tick due during a pause run
 t.test('datagrams get lost, duplicated and reordered', async (t) => {
   const simulation = createSimulation({ seed: 3 });
   const { client, receivedMessages } = await connectPair(simulation);
-  const send = async () => {
+  const sendAndCountReceived = async () => {
     receivedMessages.length = 0;
     for (let index = 0; index < 50; index += 1) client.send([toBytes(String(index))], { datagram: true });
     await advanceTime(simulation, 1000);
     return receivedMessages.length;
   };
   simulation.network.setFaults('a', 'b', { lossRate: 1 });
-  t.equal(await send(), 0);
+  t.equal(await sendAndCountReceived(), 0);
   simulation.network.setFaults('a', 'b', { duplicateRate: 1 });
-  t.equal(await send(), 100);
+  t.equal(await sendAndCountReceived(), 100);
   simulation.network.setFaults('a', 'b', { reorderRate: 0.5 });
-  t.equal(await send(), 50);
+  t.equal(await sendAndCountReceived(), 50);
   t.notSame(
     receivedMessages,
     receivedMessages.toSorted((a, b) => Number(a) - Number(b)),
@@ -129,12 +129,12 @@ t.test('on a slow and lossy link, reliable messages arrive late but in order', a
   const simulation = createSimulation({ seed: 3 });
   const { client, receivedMessages } = await connectPair(simulation);
   simulation.network.setFaults('a', 'b', { delayMs: 100, jitterMs: 50, lossRate: 0.5, reorderRate: 1 });
-  const sent = Array.from({ length: 50 }, (_, index) => String(index));
-  for (const message of sent) client.send([toBytes(message)]);
+  const sentMessages = Array.from({ length: 50 }, (_, index) => String(index));
+  for (const message of sentMessages) client.send([toBytes(message)]);
   await advanceTime(simulation, 99);
   t.strictSame(receivedMessages, []);
   await advanceTime(simulation, 1000);
-  t.strictSame(receivedMessages, sent);
+  t.strictSame(receivedMessages, sentMessages);
 });
 
 t.test(
@@ -164,7 +164,7 @@ t.test('a link that stays blocked breaks existing connections, and new connectio
   client.send([toBytes('never')]);
   await advanceTime(simulation, 10_000);
   t.strictSame(closeEvents.toSorted(), ['client 1006', 'server 1006']);
-  const connectOptions = { address: { host: 'b', port: 1 }, tls: tls('a'), messageBytesMax: 1000, timeoutMs: 500 };
+  const connectOptions = { address: { host: 'b', port: 1 }, tls: fakeTls('a'), messageBytesMax: 1000, timeoutMs: 500 };
   const connect = () => runUntilDone(simulation, () => simulation.world('a').network.connect(connectOptions));
   await t.rejects(connect(), { code: 'timeout' });
   simulation.network.heal();
@@ -207,13 +207,13 @@ t.test('child processes exit by signal or by themselves, and a power cut removes
 
 t.test('a crashed server is garbage-collected even if a client references its connection', async (t) => {
   const simulation = createSimulation({ seed: 1 });
-  const listenOptions = { address: { host: 'b', port: 1 }, tls: tls('b'), messageBytesMax: 1000 };
+  const listenOptions = { address: { host: 'b', port: 1 }, tls: fakeTls('b'), messageBytesMax: 1000 };
   const serve = async () => {
     const handlers = { message: () => {}, drain: () => {}, close: () => {} };
     await simulation.world('b').network.listen({ ...listenOptions, accept: (end) => end.start(handlers) });
     return new WeakRef(handlers);
   };
-  const server = await runUntilDone(simulation, serve);
+  const handlersRef = await runUntilDone(simulation, serve);
   const { network } = simulation.world('a');
   const client = await runUntilDone(simulation, () => network.connect({ ...listenOptions, timeoutMs: 1000 }));
   simulation.crash('b');
@@ -221,6 +221,6 @@ t.test('a crashed server is garbage-collected even if a client references its co
   await new Promise(setImmediate);
   setFlagsFromString('--expose-gc');
   runInNewContext('gc')();
-  t.equal(server.deref(), undefined);
+  t.equal(handlersRef.deref(), undefined);
   t.equal(client.remote, 'b');
 });

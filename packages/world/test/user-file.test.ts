@@ -11,8 +11,8 @@ const sampleText = 'first\r\ncrème\r\n';
 const decodeFile = (bytes: Uint8Array) => parseUserFile('a.txt', bytes, (decoded) => decoded);
 
 t.test('UTF-8 and UTF-16 are read, without their byte order mark', async (t) => {
-  const utf16 = () => Buffer.from(`\uFEFF${sampleText}`, 'utf16le');
-  for (const bytes of [Buffer.from(sampleText), Buffer.from(`\uFEFF${sampleText}`), utf16(), utf16().swap16()])
+  const encodeUtf16 = () => Buffer.from(`\uFEFF${sampleText}`, 'utf16le');
+  for (const bytes of [Buffer.from(sampleText), Buffer.from(`\uFEFF${sampleText}`), encodeUtf16(), encodeUtf16().swap16()])
     t.equal(decodeFile(bytes), sampleText);
 });
 

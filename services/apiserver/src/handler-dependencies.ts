@@ -34,7 +34,7 @@ export interface HandlerDependencies {
   /** Prometheus metrics of the requests. */
   readonly apiMetrics: ApiMetrics;
   /** Serves metrics.k8s.io, for `kubectl top` and the autoscaler. */
-  readonly usage: MetricsApi;
+  readonly metricsApi: MetricsApi;
   readonly log: Logger;
   /** Serves /version, /statusz and /flagz. */
   readonly aboutPages: AboutPages;

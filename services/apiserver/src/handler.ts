@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import { isAvailable } from './aggregation/availability.js';
 import type { Extension } from './aggregation/extension.js';
-import { relayToExtension, unavailable } from './aggregation/relay.js';
+import { relayToExtension, unavailableReply } from './aggregation/relay.js';
 import { authorizeRequest } from './auth/authorize-request.js';
 import { applyImpersonation } from './auth/impersonate.js';
 import { decodeBody } from './endpoints/bodies.js';
@@ -32,9 +32,9 @@ import { evictPod } from './endpoints/subresources/eviction.js';
 import { serveExecOrAttach, servePortForward } from './endpoints/subresources/pod-streams.js';
 import { createBinding, servePodLog } from './endpoints/subresources/pods.js';
 import { serveProxy } from './endpoints/subresources/proxy.js';
-import { scale } from './endpoints/subresources/scale.js';
+import { serveScale } from './endpoints/subresources/scale.js';
 import { createToken } from './endpoints/subresources/token-request.js';
-import { type WatchDependencies, watch } from './endpoints/watch.js';
+import { type WatchDependencies, serveWatch } from './endpoints/watch.js';
 import { checkWriteOptions, managerOf } from './endpoints/write-options.js';
 import type { HandlerDependencies } from './handler-dependencies.js';
 import { authorizePath, serveNonResource } from './non-resource-paths.js';
@@ -53,7 +53,7 @@ import {
   streamedSubresources,
   takeSeats,
   trackStreams,
-  withBody,
+  readRequestBody,
   withTimeout,
 } from './request-steps.js';
 
@@ -72,7 +72,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
   return async (originalCall) => {
     const state = createRequestState(dependencies, originalCall);
     const { info } = state;
-    const share = bodyMemory.share();
+    const memoryShare = bodyMemory.newReservation();
     let call = originalCall;
     try {
       // 1. Determine the user and the priority level.
@@ -85,7 +85,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
 
       // 3. Read the body, unless it is passed on to an extension server.
       const extension = dependencies.apiServices.find(originalCall.path);
-      if (extension === undefined) call = await withBody(call, info, share);
+      if (extension === undefined) call = await readRequestBody(call, info, memoryShare);
 
       // 4. Apply injected faults.
       state.faultyRequest = dependencies.faults.interceptRequest(call, info);
@@ -106,7 +106,7 @@ export function createHandler(dependencies: HandlerDependencies): ApiHandler {
       return finishRequest(dependencies, state, call, errorReply(dependencies, originalCall, error));
     } finally {
       state.releaseSeats();
-      share.release();
+      memoryShare.release();
     }
   };
 }
@@ -119,7 +119,7 @@ async function dispatch(
   extension: Extension | undefined,
 ): Promise<ApiReply> {
   if (extension === undefined) return route(dependencies, call, state);
-  return isAvailable(extension.apiService) ? relayToExtension(extension.server, call, state.isLongRunning) : unavailable();
+  return isAvailable(extension.apiService) ? relayToExtension(extension.server, call, state.isLongRunning) : unavailableReply();
 }
 
 /** Passes the request to its endpoint, by kind, subresource and verb. */
@@ -132,7 +132,7 @@ async function route(
   const { world } = dependencies.context;
   const warn = (text: string) => void warnings.push(text);
   if (!info.resource) return serveNonResource(dependencies, call, info.path);
-  const metricsReply = await dependencies.usage.handle(dependencies.apiObjects, call, info);
+  const metricsReply = await dependencies.metricsApi.handle(dependencies.apiObjects, call, info);
   if (metricsReply !== undefined) return metricsReply;
   const isBuiltIn = info.kind !== undefined && servesKind(world, info.kind);
   const kind = isBuiltIn
@@ -179,12 +179,12 @@ async function route(
       checkPartialForm(form, kind, 'list');
       return listObjects({ storage, kind, namespace, call, form, warn, stale: faultyRequest });
     case 'watch': {
-      const sent = dependencies.apiMetrics.watchEvents(kind);
+      const sentEvents = dependencies.apiMetrics.watchEvents(kind);
       const { tracer } = dependencies.context.telemetry;
       const openGate: WatchDependencies['openGate'] = (outlet) =>
-        dependencies.faults.watch(call, info, faultyRequest?.request, outlet);
-      const watching = { world, storage, sent, tracer, openGate, stale: faultyRequest };
-      return watch(watching, kind, { namespace, name }, call, form);
+        dependencies.faults.interceptWatch(call, info, faultyRequest?.request, outlet);
+      const watchDependencies = { world, storage, sentEvents, tracer, openGate, staleReads: faultyRequest };
+      return serveWatch(watchDependencies, kind, { namespace, name }, call, form);
     }
     case 'get':
       return getObject(request);
@@ -247,7 +247,7 @@ async function routeSubresource(
           ? patchObject(request)
           : updateObject(request);
     case 'scale':
-      return scale(request, (version) => dependencies.customResources.scalePaths(version));
+      return serveScale(request, (version) => dependencies.customResources.scalePaths(version));
     case 'token':
       return createToken(request, dependencies.tokens, dependencies.authorizer);
     case 'binding':

@@ -40,18 +40,18 @@ export async function serveNonResource(
   // Yields to the event loop only when the time slice is used up. The OpenAPI documents are built in hundreds
   // of steps, and on a busy server, yielding after each step would add up to a minute.
   const timeSlice = new TimeSlice(pacingContext(dependencies.apiObjects.storage));
-  const turn = async () => {
+  const yieldIfDue = async () => {
     if (timeSlice.isUsedUp) await timeSlice.pause();
   };
   // An installed metrics-server replaces all built-in versions of metrics.k8s.io, even if it serves only one
   // version.
-  const usage = apiServices.find('/apis/metrics.k8s.io/v1beta1') ? [] : dependencies.usage.groupVersions;
+  const metricsVersions = apiServices.find('/apis/metrics.k8s.io/v1beta1') ? [] : dependencies.metricsApi.groupVersions;
   const response =
     serveHealth(dependencies.health, call, path) ??
-    serveDiscovery(call, path, apiServices.discoveryVersions([...customResources.discoveryVersions(), ...usage])) ??
-    (await serveOpenApi(call, path, turn, () => combineDocuments(world, apiServices.mergeDocuments(customResources.documents()))));
+    serveDiscovery(call, path, apiServices.discoveryVersions([...customResources.discoveryVersions(), ...metricsVersions])) ??
+    (await serveOpenApi(call, path, yieldIfDue, () => combineDocuments(world, apiServices.mergeDocuments(customResources.documents()))));
   if (response !== undefined) return response;
-  const keysReply = tokenKeys(dependencies, path);
+  const keysReply = tokenKeysReply(dependencies, path);
   if (keysReply !== undefined) return keysReply;
   const handler = dependencies.aboutPages.get(path.replace(/\/$/, ''));
   if (handler !== undefined) return handler(call);
@@ -89,7 +89,7 @@ function rootPaths({ health: { liveness, readiness }, aboutPages, context }: Han
 }
 
 /** Serves the keys with which other programs verify tokens of service accounts (KEP-1393). */
-function tokenKeys({ tokens, externalHost }: HandlerDependencies, path: string): ApiReply | undefined {
+function tokenKeysReply({ tokens, externalHost }: HandlerDependencies, path: string): ApiReply | undefined {
   const toResponse = (body: object, type: string): ApiReply => ({
     code: 200,
     headers: { 'content-type': type, 'cache-control': 'public, max-age=3600' },

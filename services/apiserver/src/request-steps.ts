@@ -28,7 +28,7 @@ export interface RequestState {
   readonly info: RequestInfo;
   readonly warnings: string[];
   readonly writes: AcceptedWrite[];
-  readonly startedMs: number;
+  readonly startedAtMs: number;
   /** True for watches and streamed subresources. They have no timeout and no span. */
   readonly isLongRunning: boolean;
   readonly span: Span | undefined;
@@ -48,7 +48,7 @@ const noopRelease: Release = () => {};
 
 /** Parses the request's path and starts its span. */
 export function createRequestState({ context, auditor }: HandlerDependencies, call: ApiCall): RequestState {
-  const startedMs = context.world.clock.monotonicMs();
+  const startedAtMs = context.world.clock.monotonicMs();
   const info = parseRequestInfo(call.method, call.path, call.query);
   const isLongRunning = info.verb === 'watch' || (info.resource && streamedSubresources.includes(info.subresource));
   const span = isLongRunning ? undefined : startRequestSpan(context.telemetry.tracer, call, info);
@@ -61,7 +61,7 @@ export function createRequestState({ context, auditor }: HandlerDependencies, ca
     kind: info.resource ? info.kind : undefined,
     warnings: [],
     writes: [],
-    startedMs,
+    startedAtMs,
     isLongRunning,
     span,
     flow: undefined,
@@ -86,14 +86,14 @@ const reviewBytesMax = 256 * 1024;
  * Reads the body after authorization and before flow control: slow senders occupy no seat, and
  * unauthorized bodies are not read.
  */
-export async function withBody(call: ApiCall, info: RequestInfo, share: BodyReservation): Promise<ApiCall> {
+export async function readRequestBody(call: ApiCall, info: RequestInfo, reservation: BodyReservation): Promise<ApiCall> {
   // The proxy subresource streams the body to its target instead.
   if (!info.resource || info.subresource === 'proxy') return call;
   const isReview = info.kind !== undefined && reviewKinds.includes(info.kind);
   const bytesMax = isReview ? reviewBytesMax : bodyBytesMax;
   if (call.body.byteLength > bytesMax) throw statusErrors.tooLarge(bytesMax);
-  share.take(call.body.byteLength);
-  return call.readBody === undefined ? call : { ...call, body: await call.readBody(bytesMax, share) };
+  reservation.add(call.body.byteLength);
+  return call.readBody === undefined ? call : { ...call, body: await call.readBody(bytesMax, reservation) };
 }
 
 /** Returns a promise only if the request has to wait. Throws or rejects with TooManyRequests (429). */
@@ -176,10 +176,10 @@ export function finishRequest(
   call: ApiCall,
   response: ApiReply,
 ): ApiReply | Promise<ApiReply> {
-  const { warnings, startedMs, isLongRunning, audit, faultyRequest } = state;
+  const { warnings, startedAtMs, isLongRunning, audit, faultyRequest } = state;
   const { world } = dependencies.context;
   endRequestSpan(state, call, response);
-  dependencies.apiMetrics.recordRequest(state, response, (world.clock.monotonicMs() - startedMs) / 1000);
+  dependencies.apiMetrics.recordRequest(state, response, (world.clock.monotonicMs() - startedAtMs) / 1000);
   const headers: Record<string, string> = {
     'audit-id': auditIdOf(call),
     'cache-control': 'no-cache, private',

@@ -14,7 +14,7 @@ import { authenticate, type Credentials } from './auth/authenticate.js';
 import { type AuthorizationMode, Authorizer, mastersGroup } from './auth/authorize.js';
 import { defaultTokenConfig, type TokenConfig, Tokens } from './auth/tokens/index.js';
 import { AvailabilityMeter } from './availability/meter.js';
-import { slowRequests } from './availability/slow-requests.js';
+import { slowRequestRecorder } from './availability/slow-requests.js';
 import { CustomResources } from './crd/custom-resources.js';
 import { type ClusterDialer, createClusterDialer, openTarget } from './endpoints/cluster-dialer.js';
 import { createAboutPages } from './endpoints/monitoring/about.js';
@@ -42,9 +42,9 @@ import { objectKeyText } from './storage/keys.js';
 import { Storage } from './storage/storage.js';
 import { tracedStore } from './storage/traced-store.js';
 import { openStore, type StoreConfig } from './store-config.js';
-import { strategies } from './strategies.js';
+import { createStrategyLookup } from './strategies.js';
 import { serveHttps } from './transport/https.adapter.js';
-import { wireService } from './transport/wire.js';
+import { createWireService } from './transport/wire.js';
 import { WebhookConnections } from './webhook/webhook-caller.adapter.js';
 
 export interface ApiserverConfig extends ComponentConfig {
@@ -142,7 +142,7 @@ function createStorage(world: World, config: ApiserverConfig, store: Store) {
       config.telemetry,
       (namespace, name) => storage.cache(podKind).get(objectKeyText(podKind, namespace, name))?.object,
     ),
-    slowRequests(config.telemetry, 'reads'),
+    slowRequestRecorder(config.telemetry, 'reads'),
   );
   const flowMetrics = new FlowMetrics(metrics);
   const flow = new FlowControl(world, storage, flowMetrics.createObserver);
@@ -173,17 +173,17 @@ function createObjectLayer(
     groupVersions: () => custom.groupVersions(),
   };
   const admission = new Admission(storage, options, accessMetrics.admission);
-  const apiObjects = new ApiObjects(storage, admission, strategies({ services, storage }));
+  const apiObjects = new ApiObjects(storage, admission, createStrategyLookup({ services, storage }));
   const custom = new CustomResources(world, apiObjects, log, { callWebhook, timeRules: accessMetrics.timeRules });
   const controllers = [flowSchemaStatusController, policyStatusController, ipAddressRepairController].map((createController) =>
     createController({ world, storage, log }, apiObjects, options),
   );
-  const { telemetry, links, tls, unroutedCidrs: unrouted = [] } = config;
+  const { telemetry, links, tls, unroutedCidrs: unroutedRanges = [] } = config;
   const dial: ClusterDialer = createClusterDialer({
     context: { world, telemetry, links },
     tls,
     apiObjects,
-    unrouted,
+    unroutedRanges,
   });
   return { apiObjects, custom, checks: controllers, dial, webhooks };
 }
@@ -241,9 +241,9 @@ export async function serveApiserver(
   const apiServices = new ApiServices({ context, tls, clientCaPem: secureTls.caPem, frontProxy, ...objectLayer });
   const boundAddress = () => httpsServer.address;
   const bootstrap = createBootstrap(world, config, { apiObjects, services, apiServices }, boundAddress);
-  let stopping = false;
+  let isStopping = false;
   const storeResponds = () => storage.ready && apiServices.synced && bootstrap.storeResponds;
-  const ready = () => storeResponds() && bootstrap.isReady && !stopping;
+  const ready = () => storeResponds() && bootstrap.isReady && !isStopping;
   const faults = new ApiFaults(context, storage, customResources);
   const auditor = config.audit && new Auditor(world, telemetry, config.audit);
   const handler = createHandler({
@@ -259,14 +259,14 @@ export async function serveApiserver(
     tokens,
     faults,
     apiMetrics: new ApiMetrics(metrics),
-    usage: new MetricsApi(context, tls),
+    metricsApi: new MetricsApi(context, tls),
     externalHost: `${config.advertise.host}:${config.advertise.port}`,
     log: telemetry.log,
     aboutPages: createAboutPages(world, config.flags),
     health: createHealthChecks({
       etcd: storeResponds,
       'poststarthook/bootstrap': () => bootstrap.isReady,
-      shutdown: () => !stopping,
+      shutdown: () => !isStopping,
     }),
   });
   const tracedChangesMax = config.tracedChangesPerSecond ?? tracedChangesPerSecondDefault;
@@ -283,26 +283,26 @@ export async function serveApiserver(
     log: telemetry.log,
     handler,
   });
-  const apiService = wireService(transportOptions, delayUntilRolesExist(bootstrap, handler), authenticateAndCount);
-  const served = [apiService, config.debug, faults.service()];
-  const wire = await serveWire(context, { address: config.listen, tls, services: served });
+  const apiService = createWireService(transportOptions, delayUntilRolesExist(bootstrap, handler), authenticateAndCount);
+  const wireServices = [apiService, config.debug, faults.service()];
+  const wireServer = await serveWire(context, { address: config.listen, tls, services: wireServices });
   storage.start();
   void storage.loadRemainingKinds();
   if (config.isReader !== true) bootstrap.start();
   const backgroundTasks = [customResources, apiServices, flowControl, ...controllers];
   for (const task of backgroundTasks) task.start();
-  let stopped: Promise<void> | undefined;
+  let stopPromise: Promise<void> | undefined;
   const stop = async () => {
-    stopping = true;
+    isStopping = true;
     for (const part of [faults, ...backgroundTasks]) part.stop();
     await bootstrap.stop();
-    await Promise.all([httpsServer.close(), wire.close()]);
+    await Promise.all([httpsServer.close(), wireServer.close()]);
     objectLayer.webhooks.close();
     storage.stop();
     await store.close();
   };
   return {
-    address: wire.address,
+    address: wireServer.address,
     secureAddress: httpsServer.address,
     handler,
     faults,
@@ -311,8 +311,8 @@ export async function serveApiserver(
     failed: bootstrap.incompatibleStore,
     stopGraceMs: timingsOf(world).shutdownGraceMs + stopMarginMs,
     stop: () => {
-      stopped ??= stop();
-      return stopped;
+      stopPromise ??= stop();
+      return stopPromise;
     },
   };
 }

@@ -40,12 +40,12 @@ const loadPodCertificates = () => import('./objects/strategies/pod-certificate.j
  * Returns a function that finds a kind's strategy: its specific rules for create, update and delete, as in
  * kube-apiserver's registry.
  */
-export function strategies(dependencies: {
+export function createStrategyLookup(dependencies: {
   readonly services: ServiceAllocator;
   readonly storage: Storage;
 }): (kind: KindInfo) => Strategy {
   const findNamespace = (name: string) => dependencies.storage.get(namespaceKind, '', name);
-  const table: Readonly<Record<string, Strategy>> = {
+  const strategyByKind: Readonly<Record<string, Strategy>> = {
     '/Pod': podStrategy,
     '/Namespace': namespaceStrategy,
     '/Node': nodeStrategy,
@@ -86,5 +86,5 @@ export function strategies(dependencies: {
       companions: (before, after, scope) => dependencies.services.companions(before, after, scope),
     },
   };
-  return (kind) => table[`${kind.group}/${kind.kind}`] ?? defaultStrategy;
+  return (kind) => strategyByKind[`${kind.group}/${kind.kind}`] ?? defaultStrategy;
 }

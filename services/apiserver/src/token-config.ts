@@ -1,5 +1,5 @@
 import { FlagError } from '@kubelab/component';
-import { serviceAccountKeys } from '@kubelab/pki/tokens';
+import { parseServiceAccountKeys } from '@kubelab/pki/tokens';
 import { parseUserFile, readPemFile, readUserBytes, type World } from '@kubelab/world';
 import { defaultIssuer, defaultTokenConfig, type TokenConfig } from './auth/tokens/index.js';
 import { readStaticTokens } from './auth/tokens/static-tokens.js';
@@ -31,7 +31,7 @@ export async function readTokenFlags(world: Pick<World, 'disk'>, flags: TokenFla
     keys:
       flags.signingKeyFile === ''
         ? defaults.keys
-        : serviceAccountKeys(await readOptionalPem(flags.signingKeyFile), await readOptionalPem(flags.keyFile)),
+        : parseServiceAccountKeys(await readOptionalPem(flags.signingKeyFile), await readOptionalPem(flags.keyFile)),
     issuer: effectiveIssuer,
     audiences: flags.audiences.length === 0 ? [effectiveIssuer] : flags.audiences,
     staticTokens:

@@ -122,13 +122,13 @@ async function testRequests(t: Test): Promise<void> {
   await t.test('an observer acts between a write and its response', async (t) => {
     let wasApplied = false;
     const user = { ...admin, name: 'observed' };
-    const stop = server.apiserver.faults.observe(user.name, {
+    const stopObserving = server.apiserver.faults.observe(user.name, {
       onResponse: async (_request, { object }) => {
         wasApplied = await configMapExists(object?.metadata.name ?? 'none');
         return 'lose' as const;
       },
     });
-    t.teardown(stop);
+    t.teardown(stopObserving);
     const body = { metadata: { generateName: 'seen-' } };
     const headers = { accept: 'application/vnd.kubernetes.protobuf' };
     t.equal((await server.call('POST', configMapsPath, { body, user, headers })).code, 504);
@@ -171,9 +171,9 @@ async function testTransports(t: Test): Promise<void> {
     const pausedWatch = await startWatch(server, query);
     await pausedWatch.finished;
     t.strictSame(pausedWatch.summaries(), ['ERROR undefined']);
-    const unaffected = await startWatch(secondServer, query);
-    await eventually('the events', () => unaffected.events.length === 3);
-    unaffected.stop();
+    const unaffectedWatch = await startWatch(secondServer, query);
+    await eventually('the events', () => unaffectedWatch.events.length === 3);
+    unaffectedWatch.stop();
     t.match(await setFaults(server, faults), { faults: [{ hits: 1 }, { hits: 1 }] });
     t.strictSame(await setFaults(server, []), { faults: [] });
   });
@@ -228,10 +228,10 @@ async function testWatches(t: Test): Promise<void> {
       t.teardown(watch.stop);
       injectFault(t, { effect: 'lagWatch', resource: 'secrets', delayMs });
       injectFault(t, { effect: 'lagWatch', resource: 'configmaps', delayMs: 200 });
-      const startedMs = performance.now();
+      const startedAtMs = performance.now();
       await createConfigMap('l3');
       await eventually('the event', () => watch.events.length === 1);
-      t.ok(performance.now() - startedMs >= 199);
+      t.ok(performance.now() - startedAtMs >= 199);
     },
   );
 }
@@ -252,17 +252,17 @@ async function testStaleLists(t: Test): Promise<void> {
   t.equal(await countListed({}), 0, 'a consistent list is current');
   t.match(fault.warnings, [/without a resourceVersion/]);
   t.match(injectFault(t, { effect: 'staleList', revision: 1e9 }).warnings, [/^lists are current until/]);
-  const watchList = {
+  const watchListQuery = {
     fieldSelector,
     resourceVersionMatch,
     sendInitialEvents: 'true',
     allowWatchBookmarks: 'true',
   };
-  const stale = await startWatch(server, { ...watchList, resourceVersion: '0' });
-  const consistentWatch = await startWatch(server, watchList);
-  await eventually('the events', () => stale.events.length === 3 && consistentWatch.events.length > 0);
-  for (const watch of [stale, consistentWatch]) watch.stop();
-  t.strictSame(stale.summaries(), ['ADDED old', 'BOOKMARK undefined', 'DELETED old']);
-  t.ok(Number(pick(stale.events[1]?.object, 'metadata.resourceVersion')) < Number(revisionAfter));
+  const staleWatch = await startWatch(server, { ...watchListQuery, resourceVersion: '0' });
+  const consistentWatch = await startWatch(server, watchListQuery);
+  await eventually('the events', () => staleWatch.events.length === 3 && consistentWatch.events.length > 0);
+  for (const watch of [staleWatch, consistentWatch]) watch.stop();
+  t.strictSame(staleWatch.summaries(), ['ADDED old', 'BOOKMARK undefined', 'DELETED old']);
+  t.ok(Number(pick(staleWatch.events[1]?.object, 'metadata.resourceVersion')) < Number(revisionAfter));
   t.strictSame(consistentWatch.summaries(), ['BOOKMARK undefined']);
 }

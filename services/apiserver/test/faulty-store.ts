@@ -22,7 +22,7 @@ export class FaultyStore implements Store {
   readonly #store: Store;
   readonly #onClosed: () => Promise<void>;
   readonly #watches = new Set<BreakableWatch>();
-  #users = 0;
+  #refCount = 0;
   /** While true, every call fails as if no member could be reached. */
   isUnavailable = false;
   /** Delay for each response of a watch. */
@@ -42,8 +42,8 @@ export class FaultyStore implements Store {
   }
 
   /** Increments the reference count. Each call needs a matching close(). */
-  use(): this {
-    this.#users += 1;
+  retain(): this {
+    this.#refCount += 1;
     return this;
   }
 
@@ -107,8 +107,8 @@ export class FaultyStore implements Store {
   }
 
   async close(): Promise<void> {
-    this.#users -= 1;
-    if (this.#users > 0) return;
+    this.#refCount -= 1;
+    if (this.#refCount > 0) return;
     await this.#store.close();
     await this.#onClosed();
   }

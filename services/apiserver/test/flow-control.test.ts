@@ -5,7 +5,7 @@ import { holdSeatsUntilRead } from '../src/endpoints/held-streams.js';
 import { Classifier } from '../src/flow/classify.js';
 import { rebalanceSeats, computeLimits } from '../src/flow/concurrency.js';
 import { PriorityLevel, type Release } from '../src/flow/priority-level.js';
-import { seatsOf } from '../src/flow/seats.js';
+import { estimateSeats } from '../src/flow/seats.js';
 import { dealHand } from '../src/flow/shuffle-sharding.js';
 import { flowControlObjects } from '../src/objects/bootstrap-objects.js';
 import { parseRequestInfo } from '../src/request/request-info.js';
@@ -13,7 +13,7 @@ import { admin, eventually, startReadyServer } from './harness.js';
 
 /** API priority and fairness (KEP-1040). */
 
-const schemas = flowControlObjects.flatMap(([, object]) =>
+const defaultSchemas = flowControlObjects.flatMap(([, object]) =>
   object.kind === 'FlowSchema' ? [{ schema: object as FlowSchema }] : [],
 );
 const defaultLevels = flowControlObjects.flatMap(([, object]) =>
@@ -22,7 +22,7 @@ const defaultLevels = flowControlObjects.flatMap(([, object]) =>
 const authenticatedGroup = 'system:authenticated';
 
 t.test('the matching FlowSchema with the lowest precedence applies', async (t) => {
-  const classifier = new Classifier(schemas);
+  const classifier = new Classifier(defaultSchemas);
   const leasePath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/x';
   const cases: readonly (readonly [string, readonly string[], 'GET' | 'PUT', string, string])[] = [
     ['kubernetes-admin', ['system:masters', authenticatedGroup], 'GET', '/api/v1/pods', 'exempt'],
@@ -96,8 +96,8 @@ t.test('priority levels share seats: they lend unused ones, and get them back', 
 });
 
 t.test('lists occupy seats by the number of their objects', async (t) => {
-  const seats = (path: string, query: Readonly<Record<string, string[]>>, stored: number) =>
-    seatsOf(parseRequestInfo('GET', path, query), query, { levelSeats: 100, count: () => stored });
+  const seats = (path: string, query: Readonly<Record<string, string[]>>, objectCount: number) =>
+    estimateSeats(parseRequestInfo('GET', path, query), query, { levelSeats: 100, count: () => objectCount });
   t.equal(seats('/api/v1/pods', {}, 50), 1);
   t.equal(seats('/api/v1/pods', {}, 450), 5);
   t.equal(seats('/api/v1/pods', {}, 100_000), 15);
@@ -117,11 +117,11 @@ const makeLevelConfig = (type: 'Queue' | 'Reject'): PriorityLevelConfiguration =
 function createLevel(type: 'Queue' | 'Reject', limit: number) {
   const simulation = createSimulation({ seed: 1 });
   const rejectionReasons: string[] = [];
-  const observer = { onRejected: (_schema: string, reason: string) => rejectionReasons.push(reason), waited: () => {} };
+  const observer = { onRejected: (_schema: string, reason: string) => rejectionReasons.push(reason), onWaited: () => {} };
   const level = new PriorityLevel(simulation.world('a'), makeLevelConfig(type), observer);
   level.seatLimit = limit;
-  const acquire = (who: string, seats = 1, signal = new AbortController().signal) =>
-    level.acquire({ schema: 's', distinguisher: () => who, seats, signal });
+  const acquire = (flow: string, seats = 1, signal = new AbortController().signal) =>
+    level.acquire({ schema: 's', distinguisher: () => flow, seats, signal });
   return { simulation, level, refusals: rejectionReasons, acquire };
 }
 
@@ -143,12 +143,12 @@ t.test('a flow with many requests does not delay others', async (t) => {
   const { level, refusals: rejectionReasons, acquire } = createLevel('Queue', 1);
   const releaseRunning = acquire('elephant');
   const dispatchOrder: string[] = [];
-  const wait = (who: string) =>
-    Promise.resolve(acquire(who)).then((release: Release) => {
-      dispatchOrder.push(who);
+  const enqueue = (flow: string) =>
+    Promise.resolve(acquire(flow)).then((release: Release) => {
+      dispatchOrder.push(flow);
       release();
     });
-  const queuedRequests = [...Array(5).fill('elephant'), 'mouse'].map(wait);
+  const queuedRequests = [...Array(5).fill('elephant'), 'mouse'].map(enqueue);
   t.equal(level.demandedSeats, 7);
   await t.rejects(
     Promise.resolve().then(() => acquire('elephant')),
@@ -166,8 +166,8 @@ t.test('a request leaves the queue when it waited too long or its client has dis
   const releaseRunning = acquire('a', 4);
   const disconnect = new AbortController();
   const cancelledRequest = Promise.resolve(acquire('b', 1, disconnect.signal));
-  const timedOut = Promise.resolve(acquire('c', 9));
-  const rejections = [t.rejects(cancelledRequest, { code: 429 }), t.rejects(timedOut, { code: 429 })];
+  const timedOutRequest = Promise.resolve(acquire('c', 9));
+  const rejections = [t.rejects(cancelledRequest, { code: 429 }), t.rejects(timedOutRequest, { code: 429 })];
   disconnect.abort();
   t.throws(() => acquire('b', 1, disconnect.signal), { code: 429 }, 'a client that has already disconnected');
   await simulation.run({ untilMs: 16_000 });
@@ -218,20 +218,20 @@ t.test('flow control in a running server', async (t) => {
   const { call } = server;
   const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
   const jane = { name: 'jane', groups: ['system:masters-not', authenticatedGroup] };
-  const uid = async (path: string) => String((await call('GET', `${flowControlPath}/${path}`)).at('metadata.uid'));
-  await eventually('the objects exist', async () => /-/.test(await uid('flowschemas/catch-all')));
+  const fetchUid = async (path: string) => String((await call('GET', `${flowControlPath}/${path}`)).at('metadata.uid'));
+  await eventually('the objects exist', async () => /-/.test(await fetchUid('flowschemas/catch-all')));
 
   const fetchHeadersAs = async (user: typeof admin) => (await call('GET', '/version', { user })).headers;
-  const schema = await uid('flowschemas/global-default');
+  const schema = await fetchUid('flowschemas/global-default');
   await eventually(
     'they apply',
     async () => (await fetchHeadersAs(jane))['x-kubernetes-pf-flowschema-uid'] === schema,
   );
   t.match(await fetchHeadersAs(jane), {
-    'x-kubernetes-pf-prioritylevel-uid': await uid('prioritylevelconfigurations/global-default'),
+    'x-kubernetes-pf-prioritylevel-uid': await fetchUid('prioritylevelconfigurations/global-default'),
   });
   t.match(await fetchHeadersAs(admin), {
-    'x-kubernetes-pf-flowschema-uid': await uid('flowschemas/exempt'),
+    'x-kubernetes-pf-flowschema-uid': await fetchUid('flowschemas/exempt'),
   });
 
   const limitedSpec = { nominalConcurrencyShares: 0, limitResponse: { type: 'Reject' } };

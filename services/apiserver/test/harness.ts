@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { newestVersion, type Versioned } from '@kubelab/api';
 import { ensurePki, kubeconfig } from '@kubelab/pki';
-import { serviceAccountKeys } from '@kubelab/pki/tokens';
+import { parseServiceAccountKeys } from '@kubelab/pki/tokens';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld, type TlsMaterial, type World } from '@kubelab/world';
@@ -65,7 +65,7 @@ export function pick(value: unknown, path: string): unknown {
   return valueAt(value, ...path.split('.'));
 }
 
-type Settings = Versioned &
+type ServerSettings = Versioned &
   Partial<
     Pick<
       ApiserverConfig,
@@ -85,13 +85,13 @@ type Settings = Versioned &
  * apiserver.
  */
 export async function startServer(
-  shared?: FaultyStore,
+  sharedStore?: FaultyStore,
   name = 'apiserver-0',
   sharedTokens?: TokenConfig,
-  settings: Settings = {},
+  settings: ServerSettings = {},
 ): Promise<TestServer> {
   const world = { kubernetesVersion: settings.kubernetesVersion, ...createRealWorld({ host: name }) };
-  const store = (shared ?? (await openTestStore(world))).use();
+  const store = (sharedStore ?? (await openTestStore(world))).retain();
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-apiserver-'));
   const hosts = ['127.0.0.1', 'localhost', 'hook.default.svc'];
   const subjects = {
@@ -123,7 +123,7 @@ export async function startServer(
     advertise: { host: '127.0.0.1', port: 6443 },
     tls,
   };
-  const keys = serviceAccountKeys(readPem('sa.key'), readPem('sa.pub'));
+  const keys = parseServiceAccountKeys(readPem('sa.key'), readPem('sa.pub'));
   const tokens = sharedTokens ?? { ...defaultTokenConfig(), keys };
   const defaultSettings = { telemetry, links: createLinks(), debug: {}, serviceCidr: '127.96.0.0/16', tokens };
   const apiserver = await serveApiserver(
@@ -139,12 +139,12 @@ export async function startServer(
     caPem,
     tokens,
     identities,
-    kubeconfig: (who) => {
-      const identityTls = identities[who];
-      if (identityTls === undefined) throw new Error(`no identity ${who}`);
+    kubeconfig: (identityName) => {
+      const identityTls = identities[identityName];
+      if (identityTls === undefined) throw new Error(`no identity ${identityName}`);
       const server = `https://127.0.0.1:${apiserver.secureAddress.port}`;
-      const path = join(directory, `${who}.kubeconfig`);
-      writeFileSync(path, kubeconfig({ server, ...identityTls, clusterName: 'test', userName: who }), {
+      const path = join(directory, `${identityName}.kubeconfig`);
+      writeFileSync(path, kubeconfig({ server, ...identityTls, clusterName: 'test', userName: identityName }), {
         mode: 0o600,
       });
       return path;
@@ -196,7 +196,7 @@ export async function startReadyServer(
   store?: FaultyStore,
   name?: string,
   tokens?: TokenConfig,
-  settings: Settings = {},
+  settings: ServerSettings = {},
 ): Promise<TestServer> {
   const server = await startServer(store, name, tokens, settings);
   await eventually('ready', () => server.apiserver.ready());

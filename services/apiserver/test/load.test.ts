@@ -40,7 +40,7 @@ t.test('events bypass the queue only while its reader waits, so they keep their 
   const queue = new EventQueue();
   const receivedEvents: string[] = [];
   const push = (text: string) => queue.push(Buffer.from(text), undefined);
-  queue.take = ({ bytes }) => `${bytes}` !== 'large' && receivedEvents.push(`taken ${bytes}`) > 0;
+  queue.trySend = ({ bytes }) => `${bytes}` !== 'large' && receivedEvents.push(`taken ${bytes}`) > 0;
   push('early');
   const readerDone = (async () => {
     for await (const { bytes } of queue.drain()) receivedEvents.push(`read ${bytes}`);
@@ -58,14 +58,14 @@ t.test('concurrent reads share a revision request, unless it is already in fligh
   const pendingResolvers: ((revision: number) => void)[] = [];
   const revisionCheck = new RevisionCheck(() => new Promise((resolve) => pendingResolvers.push(resolve)));
   const firstRead = revisionCheck.getCurrent();
-  const [secondRead, third] = [revisionCheck.getCurrent(), revisionCheck.getCurrent()];
+  const [secondRead, thirdRead] = [revisionCheck.getCurrent(), revisionCheck.getCurrent()];
   t.equal(pendingResolvers.length, 1);
   pendingResolvers[0]?.(5);
   t.equal(await firstRead, 5);
   await new Promise((resolve) => setImmediate(resolve));
   t.equal(pendingResolvers.length, 2, 'later callers wait for a second request');
   pendingResolvers[1]?.(7);
-  t.strictSame(await Promise.all([secondRead, third]), [7, 7]);
+  t.strictSame(await Promise.all([secondRead, thirdRead]), [7, 7]);
   const failingCheck = new RevisionCheck(() => Promise.reject(new Error('away')));
   await t.rejects(failingCheck.getCurrent(), /away/);
   await t.rejects(failingCheck.getCurrent(), /away/);

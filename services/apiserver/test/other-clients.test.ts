@@ -41,7 +41,7 @@ function writeKubeconfig(user: object, cluster: object = {}): string {
 }
 
 /** Returns the user's name, or the HTTP status code if the request is rejected. */
-async function userOf(kubeconfig: string): Promise<unknown> {
+async function fetchUserName(kubeconfig: string): Promise<unknown> {
   const path = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
   const { code, body } = await (await openTransport(kubeconfig)).request({
     method: 'POST',
@@ -54,15 +54,15 @@ async function userOf(kubeconfig: string): Promise<unknown> {
 t.test('a kubeconfig provides certificates and tokens, inline or in adjacent files', async (t) => {
   writeFileSync(join(directory, 'token'), `${token}\n`);
   t.equal(
-    await userOf(writeKubeconfig({ 'client-certificate': 'admin.crt', 'client-key': 'admin.key' })),
+    await fetchUserName(writeKubeconfig({ 'client-certificate': 'admin.crt', 'client-key': 'admin.key' })),
     'kubernetes-admin',
   );
-  t.equal(await userOf(writeKubeconfig({ token })), robotUser);
-  t.equal(await userOf(writeKubeconfig({ tokenFile: 'token' })), robotUser);
+  t.equal(await fetchUserName(writeKubeconfig({ token })), robotUser);
+  t.equal(await fetchUserName(writeKubeconfig({ tokenFile: 'token' })), robotUser);
   const wrongNameClient = new Client(await openTransport(writeKubeconfig({ token }, { 'tls-server-name': 'other' })));
   await t.rejects(wrongNameClient.for(namespaceKind).list(), { code: 503, message: /cannot be reached.*altnames/ });
-  t.equal(await userOf(writeKubeconfig({ token }, { 'tls-server-name': '127.0.0.1' })), robotUser);
-  await t.rejects(userOf(writeKubeconfig({ token }, { 'tls-server-name': '127.9.9.9' })), /altnames/);
+  t.equal(await fetchUserName(writeKubeconfig({ token }, { 'tls-server-name': '127.0.0.1' })), robotUser);
+  await t.rejects(fetchUserName(writeKubeconfig({ token }, { 'tls-server-name': '127.9.9.9' })), /altnames/);
 });
 
 t.test('a kubeconfig that cannot be used is refused, with its name and the reason', async (t) => {
@@ -102,10 +102,10 @@ t.test("a hosted program gets its host's identity only with the token in its kub
   });
   t.teardown(() => hostedProgram.stop().then(() => transport.close()));
   const kubeconfigPath = pathTo('program/kubeconfig');
-  t.equal(await userOf(kubeconfigPath), 'kubernetes-admin');
+  t.equal(await fetchUserName(kubeconfigPath), 'kubernetes-admin');
   const { cluster } = JSON.parse(Buffer.from(await world.disk.readFile(kubeconfigPath)).toString())
     .clusters[0];
-  t.equal(await userOf(writeKubeconfig({ token }, cluster)), robotUser);
-  t.equal(await userOf(writeKubeconfig({ token: 'wrong' }, cluster)), 401);
-  t.equal(await userOf(writeKubeconfig({}, cluster)), 401);
+  t.equal(await fetchUserName(writeKubeconfig({ token }, cluster)), robotUser);
+  t.equal(await fetchUserName(writeKubeconfig({ token: 'wrong' }, cluster)), 401);
+  t.equal(await fetchUserName(writeKubeconfig({}, cluster)), 401);
 });

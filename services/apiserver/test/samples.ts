@@ -25,7 +25,7 @@ const labels = { app: 'web' };
 const template = { metadata: { labels }, spec: { containers } };
 const jobPodTemplate = { spec: { containers, restartPolicy: 'Never' } };
 const selector = { matchLabels: labels };
-const storage = { storage: '1Gi' };
+const storageAmount = { storage: '1Gi' };
 const rules = [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }];
 const webhook = {
   name: 'hook.example.com',
@@ -88,7 +88,7 @@ export const samples: Readonly<Record<string, Sample>> = {
     headers:
       'Name Capacity Access-Modes Reclaim-Policy Status Claim StorageClass VolumeAttributesClass Reason Age | VolumeMode',
     spec: {
-      capacity: storage,
+      capacity: storageAmount,
       accessModes: ['ReadWriteOnce'],
       hostPath: { path: '/data' },
       storageClassName: 'slow',
@@ -98,8 +98,8 @@ export const samples: Readonly<Record<string, Sample>> = {
   },
   PersistentVolumeClaim: {
     headers: 'Name Status Volume Capacity Access-Modes StorageClass VolumeAttributesClass Age | VolumeMode',
-    spec: { accessModes: ['ReadWriteMany'], resources: { requests: storage }, volumeName: 'v' },
-    status: { phase: 'Bound', capacity: storage, accessModes: ['ReadWriteMany'] },
+    spec: { accessModes: ['ReadWriteMany'], resources: { requests: storageAmount }, volumeName: 'v' },
+    status: { phase: 'Bound', capacity: storageAmount, accessModes: ['ReadWriteMany'] },
     cells: ['sample', 'Bound', 'v', '1Gi', 'RWX', 'standard', '<unset>'],
   },
   Pod: {
@@ -165,7 +165,7 @@ export const samples: Readonly<Record<string, Sample>> = {
       volumeClaimTemplates: [
         {
           metadata: { name: 'data' },
-          spec: { accessModes: ['ReadWriteOnce'], resources: { requests: storage } },
+          spec: { accessModes: ['ReadWriteOnce'], resources: { requests: storageAmount } },
         },
       ],
     },

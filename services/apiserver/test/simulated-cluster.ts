@@ -27,7 +27,7 @@ let sharedTls: Promise<TlsMaterial> | undefined;
  * Creates one certificate for all apiservers of a test file. Tests call the handler directly, so the
  * certificate is never verified.
  */
-async function testTls(): Promise<TlsMaterial> {
+async function createTestTls(): Promise<TlsMaterial> {
   const directory = mkdtempSync(join(tmpdir(), 'kubelab-apiserver-'));
   const subject = { commonName: 'apiserver-0', organizations: ['kubelab:apiservers'] };
   const world = createRealWorld({ host: 'apiserver-0' });
@@ -56,7 +56,7 @@ export async function simulateApiserver(
   serviceCidr = '10.96.0.0/16',
   kubernetesVersion?: World['kubernetesVersion'],
 ): Promise<SimulatedApiserver> {
-  sharedTls ??= testTls();
+  sharedTls ??= createTestTls();
   const tls = await sharedTls;
   const simulation = createSimulation({ seed });
   const world = { ...simulation.world('control-plane'), kubernetesVersion };
@@ -135,16 +135,16 @@ export class SimulatedCluster {
    * machine.
    */
   async runUntilDone<T>(operation: () => Promise<T>): Promise<T> {
-    let settled = false;
+    let isSettled = false;
     const promise = operation();
     const markSettled = () => {
-      settled = true;
+      isSettled = true;
     };
     promise.then(markSettled, markSettled);
-    const until = () => settled;
-    for (let second = 0; second < 50 && !settled; second += 1) {
+    const until = () => isSettled;
+    for (let second = 0; second < 50 && !isSettled; second += 1) {
       await this.simulation.run({ untilMs: this.simulation.nowMs + 1_000, until });
-      if (!settled) await sleep(5);
+      if (!isSettled) await sleep(5);
     }
     await this.simulation.run({ untilMs: this.simulation.nowMs + callTimeoutMs, until });
     return promise;
@@ -173,8 +173,8 @@ export class SimulatedCluster {
     subresource?: string,
   ): Promise<T> {
     const target = { name, ...(kind.namespaced ? { namespace: 'default' } : {}) };
-    const whole = subresource === undefined ? target : { ...target, subresource };
-    return this.runUntilDone(() => this.client.for<T>(kind).patch(whole, 'merge', patch));
+    const fullTarget = subresource === undefined ? target : { ...target, subresource };
+    return this.runUntilDone(() => this.client.for<T>(kind).patch(fullTarget, 'merge', patch));
   }
 
   delete(

@@ -19,13 +19,13 @@ export async function startWatch(
   accept = 'application/json',
 ) {
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
-  const stop = new AbortController();
+  const abortController = new AbortController();
   const stream = await transport.stream({
     method: 'GET',
     path: configMapsPath,
     query: { watch: 'True', ...query },
     headers: { accept },
-    signal: stop.signal,
+    signal: abortController.signal,
   });
   const events: ReceivedEvent[] = [];
   const traces: (string | undefined)[] = [];
@@ -44,5 +44,5 @@ export async function startWatch(
     }
   })();
   const summaries = () => events.map((event) => `${event.type} ${event.name}`);
-  return { code: stream.code, events, traces, summaries, finished, stop: () => stop.abort() };
+  return { code: stream.code, events, traces, summaries, finished, stop: () => abortController.abort() };
 }

@@ -45,25 +45,25 @@ export function createChaosService(engine: ChaosEngine): WireService {
 /** Sends all current records, then each record that changes, in order. */
 async function streamRecords(engine: ChaosEngine, stream: WireStream): Promise<void> {
   let pendingRecords: FaultRecord[] = [];
-  let wake: () => void = () => undefined;
-  const stop = engine.follow((record) => {
+  let wakeSender: () => void = () => undefined;
+  const unsubscribe = engine.follow((record) => {
     pendingRecords.push(record);
     if (pendingRecords.length > pendingRecordsMax)
       stream.fail(new WireError('resourceExhausted', 'the client reads the stream too slowly'));
-    wake();
+    wakeSender();
   });
-  stream.signal.addEventListener('abort', () => wake(), { once: true });
+  stream.signal.addEventListener('abort', () => wakeSender(), { once: true });
   pendingRecords = [...engine.list(), ...pendingRecords];
   try {
     while (!stream.signal.aborted) {
       for (const record of pendingRecords.splice(0)) stream.send({ head: record, payload: noBytes });
-      await stream.writable();
+      await stream.waitUntilWritable();
       if (pendingRecords.length > 0 || stream.signal.aborted) continue;
       await new Promise<void>((resolve) => {
-        wake = resolve;
+        wakeSender = resolve;
       });
     }
   } finally {
-    stop();
+    unsubscribe();
   }
 }

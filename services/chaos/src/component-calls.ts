@@ -61,8 +61,8 @@ export class ComponentCalls {
     return currentValueOf(this.addresses)[name];
   }
 
-  async call(name: string, method: string, head: object, withinMs = defaultTimeoutMs): Promise<unknown> {
-    const options = { deadlineMs: withinMs };
+  async call(name: string, method: string, head: object, timeoutMs = defaultTimeoutMs): Promise<unknown> {
+    const options = { deadlineMs: timeoutMs };
     return (await this.#getClient(name).request(method, { head, payload: noBytes }, options)).head;
   }
 

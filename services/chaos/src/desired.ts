@@ -12,7 +12,7 @@ export interface DesiredFaults extends CombinedProcessEffect {
   readonly skewMs: number;
   readonly dns: readonly DnsFault[];
   /** Whether the component has a list of faults for requests, packets or pods (traffic.ts). */
-  readonly traffic: boolean;
+  readonly hasTrafficFaults: boolean;
 }
 
 /** Combines all active effects on one component, by the rules in composition.ts of packages/chaos. Pure. */
@@ -20,7 +20,7 @@ export function desiredFaultsOf(name: string, effects: readonly Effect[]): Desir
   const linkFaults = new Map<string, WireFault[]>();
   let disk: DiskFault | undefined;
   let skewMs = 0;
-  let traffic = false;
+  let hasTrafficFaults = false;
   const dns: DnsFault[] = [];
   const componentEffects = effects.filter(({ at }) => at === name);
   for (const effect of componentEffects) {
@@ -40,7 +40,7 @@ export function desiredFaultsOf(name: string, effects: readonly Effect[]): Desir
       case 'traffic':
       case 'node':
       case 'proxyCut':
-        traffic = true;
+        hasTrafficFaults = true;
         break;
       case 'down':
       case 'asleep':
@@ -56,7 +56,7 @@ export function desiredFaultsOf(name: string, effects: readonly Effect[]): Desir
     }
   }
   const hasExpiredCertificate = componentEffects.some(({ kind }) => kind === 'certificate');
-  return { ...combineProcessEffects(componentEffects), hasExpiredCertificate, linkFaults, disk, skewMs, dns, traffic };
+  return { ...combineProcessEffects(componentEffects), hasExpiredCertificate, linkFaults, disk, skewMs, dns, hasTrafficFaults };
 }
 
 function mergeDiskFaults(fault: DiskFault | undefined, other: DiskFault): DiskFault {
@@ -86,15 +86,15 @@ export function planDebugCalls(
     const actualList = actual.links[to];
     if (desiredList === undefined) {
       if (actualList !== undefined) calls.push({ method: 'debug.links.clear', head: { to } });
-    } else if (!sameFaults(desiredList, actualList)) {
+    } else if (!areSameFaults(desiredList, actualList)) {
       calls.push({ method: 'debug.links.set', head: { to, faults: desiredList } });
     }
   }
-  if (ownedFaults.world && !sameDisk(desired.disk, actual.disk))
+  if (ownedFaults.world && !isSameDiskFault(desired.disk, actual.disk))
     calls.push({ method: 'debug.disk.set', head: desired.disk ?? {} });
   if (ownedFaults.world && desired.skewMs !== actual.skewMs)
     calls.push({ method: 'debug.clock.set', head: { skewMs: desired.skewMs } });
-  if (ownedFaults.world && !sameFaults(desired.dns, actual.dns ?? []))
+  if (ownedFaults.world && !areSameFaults(desired.dns, actual.dns ?? []))
     calls.push({ method: 'debug.dns.set', head: { faults: desired.dns } });
   return calls;
 }
@@ -107,17 +107,17 @@ export function hasWorldFault({ disk, skewMs, dns }: DesiredFaults): boolean {
   return disk !== undefined || skewMs !== 0 || dns.length > 0;
 }
 
-function sameDisk(fault: DiskFault | undefined, other: DiskFault | undefined): boolean {
+function isSameDiskFault(fault: DiskFault | undefined, other: DiskFault | undefined): boolean {
   return fault?.fsyncDelayMs === other?.fsyncDelayMs && fault?.full === other?.full;
 }
 
-function sameFaults(desiredList: readonly object[], actualList: readonly object[] | undefined): boolean {
+function areSameFaults(desiredList: readonly object[], actualList: readonly object[] | undefined): boolean {
   if (actualList === undefined || actualList.length !== desiredList.length) return false;
-  return desiredList.every((fault, index) => textOf(fault) === textOf(actualList[index]));
+  return desiredList.every((fault, index) => comparisonKey(fault) === comparisonKey(actualList[index]));
 }
 
 /** Normalizes a fault for comparison: absent and false are the same. */
-function textOf(fault: object | undefined): string {
+function comparisonKey(fault: object | undefined): string {
   const fields = Object.entries(fault ?? {}).filter(([, value]) => value !== undefined && value !== false);
   return JSON.stringify(fields.sort(([a], [b]) => (a < b ? -1 : 1)));
 }

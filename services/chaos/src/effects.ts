@@ -15,7 +15,7 @@ import {
   type TargetResolver,
   roleOf,
   type TrafficFault,
-  trafficCarriers,
+  trafficFaultHandlers,
 } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import { areLinked, explainMissingLink } from './wire-links.js';
@@ -29,7 +29,7 @@ export interface ClusterView {
   /** For each component kind with leader election, the instance that currently leads. */
   readonly activeInstances: ReadonlyMap<string, string>;
   /** Facts that were looked up in the running cluster for this fault. */
-  readonly site?: LookupResults | undefined;
+  readonly lookupResults?: LookupResults | undefined;
 }
 
 /**
@@ -43,7 +43,7 @@ export function resolveEffects(fault: Fault, cluster: ClusterView): readonly Eff
   if (effects.length > 0) return effects;
   throw new FaultError(
     'fault.kind',
-    `${fault.kind} needs a ${trafficCarriers[fault.kind].component}, and this cluster has none`,
+    `${fault.kind} needs a ${trafficFaultHandlers[fault.kind].component}, and this cluster has none`,
   );
 }
 
@@ -58,7 +58,7 @@ export function warningsOf(fault: Fault, cluster: ClusterView): readonly string[
 function createResolver(cluster: ClusterView): TargetResolver {
   return {
     instanceNames: cluster.instanceNames,
-    site: cluster.site,
+    lookupResults: cluster.lookupResults,
     instances: (target, field) => resolveTargets(target, field, cluster),
     healableInstances: (target) => targetsExceptEngine(target, cluster),
     faultableLinks: requireLinks,
@@ -99,9 +99,9 @@ function requireLinks(pairs: readonly Link[], field: string, { mayBeEmpty = fals
 /** Resolves a target, but rejects the chaos engine, which must keep running to heal the fault. */
 function targetsExceptEngine(target: string, cluster: ClusterView): readonly string[] {
   const names = resolveTargets(target, 'target', cluster);
-  const self = names.find((name) => kindOf(name) === 'chaos');
-  if (self === undefined) return names;
-  throw new FaultError('fault.target', `${self} heals the faults, so it can only be killed or restarted`);
+  const engineName = names.find((name) => kindOf(name) === 'chaos');
+  if (engineName === undefined) return names;
+  throw new FaultError('fault.target', `${engineName} heals the faults, so it can only be killed or restarted`);
 }
 
 function resolveTargets(

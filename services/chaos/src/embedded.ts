@@ -84,7 +84,7 @@ export class EmbeddedEngine implements FaultEngine {
       hits: appliedFault.hits,
       warnings: appliedFault.warnings,
     };
-    const faultTimers = [timers.setInterval(() => this.#update(id, appliedFault), pollIntervalMs)];
+    const faultTimers = [timers.setInterval(() => this.#updateRecord(id, appliedFault), pollIntervalMs)];
     if (durationMs !== undefined) faultTimers.push(timers.setTimeout(() => void this.heal(id), durationMs));
     this.#records.set(id, record);
     this.#activeFaults.set(id, { appliedFault, timers: faultTimers });
@@ -99,12 +99,12 @@ export class EmbeddedEngine implements FaultEngine {
       for (const timer of timers) timer.cancel();
       await appliedFault.heal();
       if (this.#activeFaults.delete(id))
-        this.#update(id, appliedFault, { state: 'healed', healedAtMs: this.#world.clock.nowMs() });
+        this.#updateRecord(id, appliedFault, { state: 'healed', healedAtMs: this.#world.clock.nowMs() });
     }
     return { healed: faultsToHeal.map(([id]) => id), notHealed: [] };
   }
 
-  #update(id: string, { hits, warnings }: AppliedFault, change: Partial<FaultRecord> = {}): void {
+  #updateRecord(id: string, { hits, warnings }: AppliedFault, change: Partial<FaultRecord> = {}): void {
     const previousRecord = this.#records.get(id);
     if (previousRecord === undefined) return;
     const record = { ...previousRecord, hits, warnings, ...change };

@@ -60,12 +60,12 @@ export class ChaosEngine {
   readonly #dependencies: EngineDependencies;
   readonly #reconciler: Reconciler;
   readonly #store: FaultStore;
-  readonly #timers = new Map<string, Timer>();
+  readonly #expiryTimers = new Map<string, Timer>();
   readonly #listeners = new Set<(record: FaultRecord) => void>();
   #beforeFaultHook: () => Promise<void> = () => Promise.resolve();
   #checkTimer: Timer | undefined;
-  #stopped = false;
-  readonly #stopFollowing: () => void;
+  #isStopped = false;
+  readonly #stopWatchingAddresses: () => void;
 
   private constructor(dependencies: EngineDependencies, state: EngineState) {
     this.#dependencies = dependencies;
@@ -79,7 +79,7 @@ export class ChaosEngine {
       onActivity: this.#recordActivities.bind(this),
     });
     this.#adaptToComponents();
-    this.#stopFollowing = onChange(calls.addresses, () => {
+    this.#stopWatchingAddresses = onChange(calls.addresses, () => {
       if (this.#adaptToComponents()) this.#scheduleCheck();
     });
   }
@@ -94,10 +94,10 @@ export class ChaosEngine {
 
   /** Stops without healing anything. A restarted engine resumes the faults. */
   stop(): void {
-    this.#stopped = true;
-    this.#stopFollowing();
+    this.#isStopped = true;
+    this.#stopWatchingAddresses();
     this.#checkTimer?.cancel();
-    for (const timer of this.#timers.values()) timer.cancel();
+    for (const timer of this.#expiryTimers.values()) timer.cancel();
   }
 
   list(): FaultRecord[] {
@@ -131,7 +131,7 @@ export class ChaosEngine {
   async inject(faultInput: unknown, options: InjectOptions): Promise<FaultRecord> {
     const { origin, reason, object, ignoredFlags = [] } = options;
     const fault = readFault(faultInput);
-    const { effects, selected, ...resolution } = await resolveFault(this.#dependencies, fault);
+    const { effects, selectedTargets, ...resolution } = await resolveFault(this.#dependencies, fault);
     const flagWarnings = ignoredFlags.map((flag) => `${flag} does not apply to ${fault.kind} and was ignored`);
     const warnings = [...flagWarnings, ...resolution.warnings];
     await this.#beforeFaultHook();
@@ -142,7 +142,7 @@ export class ChaosEngine {
       ...(reason === undefined ? {} : { reason }),
       ...(object === undefined ? {} : { object }),
       state: 'injecting',
-      ...selected,
+      ...selectedTargets,
       ...(warnings.length === 0 ? {} : { warnings }),
       injectedAtMs: this.#dependencies.world.clock.nowMs(),
     };
@@ -159,7 +159,7 @@ export class ChaosEngine {
       await this.#applyFault(entry);
     } catch (error) {
       // Until the failure is on disk, a restarted engine would repeat the injection.
-      while (this.#store.needsSave && !this.#stopped)
+      while (this.#store.needsSave && !this.#isStopped)
         await this.#dependencies.world.timers.sleep(checkIntervalMs);
       throw error;
     }
@@ -171,7 +171,7 @@ export class ChaosEngine {
    * component, bypassing the engine.
    */
   async heal(id?: string): Promise<HealResponse> {
-    const entriesToHeal = this.#store.unfinished.filter(({ record }) => id === undefined || record.id === id);
+    const entriesToHeal = this.#store.unfinishedEntries.filter(({ record }) => id === undefined || record.id === id);
     if (id !== undefined && entriesToHeal.length === 0) {
       const knownRecord = this.find(id);
       if (knownRecord === undefined) throw new WireError('notFound', `there is no fault ${id}`);
@@ -189,19 +189,19 @@ export class ChaosEngine {
     const healedUntracked = new Set<string>();
     for (;;) {
       await this.#reconcileAll();
-      const unhealed = entriesToHeal.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
+      const unhealedEntries = entriesToHeal.filter(({ record }) => this.find(record.id)?.healedAtMs === undefined);
       const sweepFailures =
-        id === undefined && unhealed.length === 0
+        id === undefined && unhealedEntries.length === 0
           ? await healUntrackedFaults({ ...this.#dependencies, resetKubeletFaults, hasFault }, healedUntracked)
           : [];
-      if ((unhealed.length === 0 && sweepFailures.length === 0) || world.clock.monotonicMs() > deadlineMs)
+      if ((unhealedEntries.length === 0 && sweepFailures.length === 0) || world.clock.monotonicMs() > deadlineMs)
         return {
           healed: [
-            ...entriesToHeal.filter((entry) => !unhealed.includes(entry)).map(({ record }) => record.id),
+            ...entriesToHeal.filter((entry) => !unhealedEntries.includes(entry)).map(({ record }) => record.id),
             ...healedUntracked,
           ],
           notHealed: [
-            ...unhealed.map(({ record }) => ({
+            ...unhealedEntries.map(({ record }) => ({
               id: record.id,
               why: this.find(record.id)?.error ?? 'its components have not recovered yet',
             })),
@@ -237,8 +237,8 @@ export class ChaosEngine {
       this.#scheduleHeal(id);
     } catch (error) {
       await this.#updateRecord(id, { state: 'failed', error: messageOf(error), healedAtMs: clock.nowMs() });
-      const undone = instancesOf(entry.effects.filter(isLasting)).map((name) => this.#reconciler.reconcile(name));
-      await Promise.race([Promise.all(undone), timers.sleep(undoTimeoutMs)]);
+      const rollbacks = instancesOf(entry.effects.filter(isLasting)).map((name) => this.#reconciler.reconcile(name));
+      await Promise.race([Promise.all(rollbacks), timers.sleep(undoTimeoutMs)]);
       throw error;
     } finally {
       this.#scheduleCheck();
@@ -251,20 +251,20 @@ export class ChaosEngine {
     const { clock, timers } = this.#dependencies.world;
     const remainingMs = Math.max(0, record.injectedAtMs + record.fault.durationMs - clock.nowMs());
     const onExpiry = () => {
-      this.#timers.delete(id);
+      this.#expiryTimers.delete(id);
       this.heal(id).catch((error: unknown) =>
         this.#dependencies.log.error({ id, error }, 'cannot be healed'),
       );
     };
-    this.#timers.get(id)?.cancel();
-    this.#timers.set(id, timers.setTimeout(onExpiry, remainingMs));
+    this.#expiryTimers.get(id)?.cancel();
+    this.#expiryTimers.set(id, timers.setTimeout(onExpiry, remainingMs));
   }
 
   /* ------------------------------------------------------------ healing */
 
   #beginHealing(id: string): void {
-    this.#timers.get(id)?.cancel();
-    this.#timers.delete(id);
+    this.#expiryTimers.get(id)?.cancel();
+    this.#expiryTimers.delete(id);
     this.#store.update(id, { ending: true });
   }
 
@@ -276,7 +276,7 @@ export class ChaosEngine {
    */
   async #resumeFaults(): Promise<void> {
     const nowMs = this.#dependencies.world.clock.nowMs();
-    for (const { record, ending } of this.#store.unfinished) {
+    for (const { record, ending } of this.#store.unfinishedEntries) {
       const hasExpired = record.injectedAtMs + (record.fault.durationMs ?? Number.POSITIVE_INFINITY) <= nowMs;
       if (ending || hasExpired)
         this.#store.update(record.id, { ending: true, record: { ...record, state: 'active' } });
@@ -303,7 +303,7 @@ export class ChaosEngine {
    */
   #adaptToComponents(): boolean {
     const { calls, log } = this.#dependencies;
-    const changedEntries = this.#store.unfinished.flatMap((entry) => adaptToComponents(entry, calls.componentNames) ?? []);
+    const changedEntries = this.#store.unfinishedEntries.flatMap((entry) => adaptToComponents(entry, calls.componentNames) ?? []);
     for (const entry of changedEntries) {
       const { id, text } = entry.record;
       log.info({ id, fault: text }, 'components affected by the fault were added or removed');
@@ -313,13 +313,13 @@ export class ChaosEngine {
   }
 
   async #recordActivities(name: string, activities: readonly FaultActivity[]): Promise<void> {
-    const updatedEntries = this.#store.unfinished.flatMap((entry) => withActivity(entry, name, activities) ?? []);
+    const updatedEntries = this.#store.unfinishedEntries.flatMap((entry) => withActivity(entry, name, activities) ?? []);
     for (const entry of updatedEntries) this.#store.update(entry.record.id, entry);
     for (const { record } of updatedEntries) await this.#updateRecord(record.id, {});
   }
 
   #scheduleCheck(): void {
-    if (this.#stopped || this.#checkTimer !== undefined) return;
+    if (this.#isStopped || this.#checkTimer !== undefined) return;
     const { world, log } = this.#dependencies;
     const logError = (error: unknown) =>
       log.error({ error }, 'the state of the components could not be checked');
@@ -327,7 +327,7 @@ export class ChaosEngine {
       // While the check waits for an unresponsive component, faults must still be reapplied to other
       // components that restart.
       this.#checkTimer = world.timers.setInterval(
-        () => void this.#reconciler.updateIdle().catch(logError),
+        () => void this.#reconciler.reconcileIdle().catch(logError),
         checkIntervalMs,
       );
       this.#reconcileAll()
@@ -335,8 +335,8 @@ export class ChaosEngine {
         .finally(() => {
           this.#checkTimer?.cancel();
           this.#checkTimer = undefined;
-          const { unfinished, needsSave } = this.#store;
-          if (this.#reconciler.affectedComponents.size > 0 || unfinished.length > 0 || needsSave) this.#scheduleCheck();
+          const { unfinishedEntries, needsSave } = this.#store;
+          if (this.#reconciler.affectedComponents.size > 0 || unfinishedEntries.length > 0 || needsSave) this.#scheduleCheck();
         });
     }, checkIntervalMs);
   }
@@ -345,7 +345,7 @@ export class ChaosEngine {
     if (this.#store.needsSave) await this.#store.trySave();
     // Read the entries before reconciling. A fault whose healing begins during this pass has not been undone
     // yet, and must not be marked as healed.
-    const entries = this.#store.unfinished.filter(({ record }) => record.state === 'active');
+    const entries = this.#store.unfinishedEntries.filter(({ record }) => record.state === 'active');
     const problems = new Map<string, string>();
     const reconcile = async (name: string) => {
       const problem = await this.#reconciler.reconcile(name);

@@ -88,8 +88,8 @@ export class FaultController {
   readonly #informer: Informer<FaultObject>;
   readonly #eventRecorder: EventRecorder;
   readonly #queue: WorkQueue;
-  readonly #stopping = new AbortController();
-  #unfollow: () => void = () => undefined;
+  readonly #stopController = new AbortController();
+  #unsubscribe: () => void = () => undefined;
 
   constructor(dependencies: FaultControllerDependencies) {
     const { world, telemetry, client } = dependencies;
@@ -109,7 +109,7 @@ export class FaultController {
   start(): void {
     const { telemetry, engine } = this.#dependencies;
     this.#informer.addHandlers({ changed: ({ metadata }) => this.#queue.add(metadata.name) });
-    this.#unfollow = engine.follow((record) => this.#onRecordChanged(record));
+    this.#unsubscribe = engine.follow((record) => this.#onRecordChanged(record));
     void this.#ensureCrd().then((crdExists) => {
       if (!crdExists) return undefined;
       this.#informer.start();
@@ -123,8 +123,8 @@ export class FaultController {
   }
 
   stop(): void {
-    this.#stopping.abort();
-    this.#unfollow();
+    this.#stopController.abort();
+    this.#unsubscribe();
     this.#informer.stop();
     this.#queue.stop();
     this.#eventRecorder.stop();
@@ -136,7 +136,7 @@ export class FaultController {
     const crdClient = client.for<CustomResourceDefinition>(crdKind);
     const desiredCrd: unknown = structuredClone(faultDefinition);
     if (!isCrd(desiredCrd)) throw new Error('the definition of faults is not a CustomResourceDefinition');
-    while (!this.#stopping.signal.aborted) {
+    while (!this.#stopController.signal.aborted) {
       try {
         const existingCrd = await crdClient.get(undefined, desiredCrd.metadata.name).catch(ignoreNotFound);
         if (existingCrd === undefined) await crdClient.create(desiredCrd);
@@ -211,8 +211,8 @@ export class FaultController {
         rejection = error;
       }
     }
-    const { status, recheckAfterMs, dueInjection: stillDue } = planFaultObject(buildPlanInput());
-    if (rejection !== undefined && stillDue !== undefined) {
+    const { status, recheckAfterMs, dueInjection: stillDueInjection } = planFaultObject(buildPlanInput());
+    if (rejection !== undefined && stillDueInjection !== undefined) {
       // The engine rejected the fault without recording it. Retry if the reason is temporary.
       const isTemporary = rejection.code === 'unavailable';
       await this.#writeStatus(object, {
@@ -230,7 +230,7 @@ export class FaultController {
       target,
       ...(record === undefined ? {} : this.#statusOf(record)),
     });
-    if (stillDue !== undefined) return { requeueAfterMs: 0 };
+    if (stillDueInjection !== undefined) return { requeueAfterMs: 0 };
     return recheckAfterMs === undefined ? undefined : { requeueAfterMs: recheckAfterMs };
   }
 
@@ -273,9 +273,9 @@ export class FaultController {
     const activeRecords = this.#recordsOf(object).filter(({ state }) => state === 'active' || state === 'injecting');
     for (const { id } of activeRecords) {
       const { notHealed } = await this.#dependencies.engine.heal(id);
-      const [unhealed] = notHealed;
-      if (unhealed === undefined) continue;
-      await this.#writeStatus(object, { phase: 'Injected', message: `not healed yet: ${unhealed.why}` });
+      const [healFailure] = notHealed;
+      if (healFailure === undefined) continue;
+      await this.#writeStatus(object, { phase: 'Injected', message: `not healed yet: ${healFailure.why}` });
       return { requeueAfterMs: retryDelayMs };
     }
     const otherFinalizers = finalizers.filter((finalizer) => finalizer !== faultFinalizer);

@@ -51,7 +51,7 @@ export class FaultStore {
   }
 
   /** The active faults, and the faults that are still being healed. */
-  get unfinished(): FaultEntry[] {
+  get unfinishedEntries(): FaultEntry[] {
     return this.allEntries.filter(isUnfinished);
   }
 

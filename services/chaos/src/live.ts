@@ -12,7 +12,7 @@ import { createExerciseService } from './exercise/service.js';
 import type { ProcessControl } from './process-control.js';
 import type { ScenarioDependencies } from './scenario/dependencies.js';
 import { parseObservations } from './scenario/observations.js';
-import { Scenarios } from './scenario/service.js';
+import { ScenarioService } from './scenario/service.js';
 import type { probeHttp } from './verdict/http.adapter.js';
 import { clientsMax, LiveVerdict } from './verdict/live-verdict.js';
 
@@ -40,19 +40,19 @@ export interface LiveDependencies {
  * Starts the services that run alongside the chaos engine: the live verdict (a test workload that
  * continuously checks the cluster's correctness), fault reports, scenarios and exercises.
  */
-export function startLive(dependencies: LiveDependencies): {
+export function startLiveServices(dependencies: LiveDependencies): {
   readonly services: WireService[];
   stop(): Promise<void>;
 } {
   const { context, calls } = dependencies;
   const verdict = new LiveVerdict({ ...dependencies, components: calls.addresses });
-  const stopFollowing = reportFaults(dependencies, verdict);
-  const shared = {
+  const stopReporting = reportFaults(dependencies, verdict);
+  const sharedDependencies = {
     ...dependencies,
     world: context.world,
-    surroundings: () => openScenarioDependencies(dependencies, verdict),
+    connect: () => openScenarioDependencies(dependencies, verdict),
   };
-  const scenarios = new Scenarios({ ...shared, log: context.telemetry.log });
+  const scenarios = new ScenarioService({ ...sharedDependencies, log: context.telemetry.log });
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   const verdictService: WireService = {
     authorize: requireOperator,
@@ -74,10 +74,10 @@ export function startLive(dependencies: LiveDependencies): {
     },
   };
   return {
-    services: [verdictService, scenarios.createWireService(), createExerciseService(shared)],
+    services: [verdictService, scenarios.createWireService(), createExerciseService(sharedDependencies)],
     stop: async () => {
       scenarios.stop();
-      stopFollowing();
+      stopReporting();
       await verdict.close();
     },
   };
@@ -108,12 +108,12 @@ function openScenarioDependencies(
 ): { readonly dependencies: ScenarioDependencies; close(): Promise<void> } {
   const { world } = context;
   const { tracer } = context.telemetry;
-  const stores = new Map<string, Store>();
-  const writeThrough = (member: string) => {
+  const storesByMember = new Map<string, Store>();
+  const probeWriteVia = (member: string) => {
     const address = kindOf(member) === 'etcd-raft' ? calls.addressOf(member) : undefined;
     if (address === undefined) return Promise.resolve(`there is no etcd member ${member}`);
-    const store = stores.get(member) ?? connectStore(context, { addresses: [address], tls });
-    stores.set(member, store);
+    const store = storesByMember.get(member) ?? connectStore(context, { addresses: [address], tls });
+    storesByMember.set(member, store);
     return probeWrite(store, `${world.clock.nowMs()}`);
   };
   const unreadyComponents = async () => {
@@ -122,7 +122,7 @@ function openScenarioDependencies(
     );
     return states.filter(({ ready }) => !ready).map(({ name }) => name);
   };
-  const silence = (name: string) => calls.fetchState(name).then(() => undefined, wireErrorMessage);
+  const pingComponent = (name: string) => calls.fetchState(name).then(() => undefined, wireErrorMessage);
   const httpGet: ScenarioDependencies['httpGet'] = (target) => httpFailure(target, requestDeadlineMs);
   return {
     dependencies: {
@@ -131,14 +131,14 @@ function openScenarioDependencies(
       engine,
       verdict,
       unreadyComponents,
-      writeThrough,
+      probeWriteVia,
       httpGet,
-      silence,
+      pingComponent,
       calls,
       issueCertificate,
       tracer,
     },
-    close: async () => void (await Promise.all([...stores.values()].map((store) => store.close()))),
+    close: async () => void (await Promise.all([...storesByMember.values()].map((store) => store.close()))),
   };
 }
 

@@ -102,12 +102,12 @@ async function findPods(client: Client, podSet: PodSet): Promise<FaultPod[]> {
   const filter =
     name === undefined ? { labelSelector: selector } : { fieldSelector: `metadata.name=${name}` };
   const { items } = await client.for<Pod>(podKind).list({ namespace, ...filter });
-  const scheduled = items.filter(
+  const scheduledPods = items.filter(
     ({ spec, status }) => spec?.nodeName && !['Succeeded', 'Failed'].includes(status?.phase ?? ''),
   );
   // Selectors skip terminating pods. For example, a database's former primary on a failed node still has its
   // "primary" label.
-  const eligiblePods = scheduled.filter(
+  const eligiblePods = scheduledPods.filter(
     ({ metadata }) => name !== undefined || metadata.deletionTimestamp === undefined,
   );
   if (eligiblePods.length === 0) {

@@ -46,16 +46,16 @@ export function planFaultObject({ uid, createdAtMs, schedule, status, records, n
   const record = records.find(({ object }) => object === injectionKey(uid, injectionCount - 1));
   const currentPhase = phaseOf(record, status);
   const isActive = record?.state === 'active' || record?.state === 'injecting';
-  const wait = { dueInjection: undefined, recheckAfterMs: undefined, status: { ...currentPhase, record } };
-  if (isActive || injectionCount >= schedule.times) return wait;
+  const idlePlan = { dueInjection: undefined, recheckAfterMs: undefined, status: { ...currentPhase, record } };
+  if (isActive || injectionCount >= schedule.times) return idlePlan;
   const lastInjectedAtMs = record?.injectedAtMs ?? Date.parse(status.injectedAt ?? '');
   const dueAtMs =
     injectionCount === 0 || schedule.everyMs === undefined
       ? createdAtMs + schedule.startAfterMs
       : (Number.isNaN(lastInjectedAtMs) ? nowMs : lastInjectedAtMs) + schedule.everyMs;
-  if (dueAtMs <= nowMs) return { ...wait, dueInjection: injectionCount };
+  if (dueAtMs <= nowMs) return { ...idlePlan, dueInjection: injectionCount };
   const remainingMs = dueAtMs - nowMs;
-  if (injectionCount > 0) return { ...wait, recheckAfterMs: remainingMs };
+  if (injectionCount > 0) return { ...idlePlan, recheckAfterMs: remainingMs };
   const message = `will be injected ${formatDuration(schedule.startAfterMs)} after the object is created`;
   return { dueInjection: undefined, recheckAfterMs: remainingMs, status: { phase: 'Pending', message, record } };
 }

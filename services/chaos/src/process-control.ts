@@ -35,7 +35,7 @@ export interface ProcessControl {
    * Freezes or resumes the pods of a kubelet that is stopped or paused. The state of the kubelet itself does
    * not change.
    */
-  setPods(name: string, state: 'frozen' | 'running'): Promise<void>;
+  setPodsState(name: string, state: 'frozen' | 'running'): Promise<void>;
   /** Starts a stopped process, or resumes a paused one. */
   ensureRunning(request: ProcessRequest): Promise<void>;
   /** Restarts the process with an expired certificate. */
@@ -49,7 +49,7 @@ export interface ProcessControl {
 const deadlineMs = 15_000;
 
 /** Uses the supervisor of `kubelab up`, which starts and stops all processes. */
-export function supervisorControl(
+export function createSupervisorControl(
   context: WireContext,
   options: { readonly address: Address; readonly tls: TlsMaterial },
 ): ProcessControl {
@@ -58,7 +58,7 @@ export function supervisorControl(
     (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head;
   let pendingStatus: Promise<unknown> | undefined;
   /** The supervisor queries every component for its status, so concurrent calls share one request. */
-  const status = () => {
+  const fetchStatus = () => {
     pendingStatus ??= callSupervisor('supervisor.status', {}).finally(() => {
       pendingStatus = undefined;
     });
@@ -81,8 +81,8 @@ export function supervisorControl(
     void (await sendAction(...request));
   /** Concurrent calls for one component share a restart. */
   const pendingRenewals = new Map<string, Promise<void>>();
-  const statusOf = async (name: string) => {
-    const response = await status();
+  const fetchComponentStatus = async (name: string) => {
+    const response = await fetchStatus();
     const components: unknown[] =
       isRecord(response) && Array.isArray(response.components) ? response.components : [];
     const componentStatus = components.filter(isRecord).find((component) => component.name === name);
@@ -91,7 +91,7 @@ export function supervisorControl(
   };
   return {
     getState: async (name) => {
-      const componentStatus = await statusOf(name);
+      const componentStatus = await fetchComponentStatus(name);
       if (componentStatus.state === 'stopped') return 'down';
       return componentStatus.state === 'paused' ? 'asleep' : 'running';
     },
@@ -110,7 +110,7 @@ export function supervisorControl(
       await runAction('start', { name: request.name, wholeNode: false });
       await runAction('pause', request);
     },
-    setPods: (name, state) =>
+    setPodsState: (name, state) =>
       state === 'frozen'
         ? runAction('pause', { name, wholeNode: true })
         : runAction('resume', { name, wholeNode: true, podsOnly: true }),
@@ -119,7 +119,7 @@ export function supervisorControl(
       await runAction('start', request);
     },
     expire: (name) => runAction('expire', { name, wholeNode: false }),
-    hasExpiredCertificate: async (name) => typeof (await statusOf(name)).certificateExpired === 'string',
+    hasExpiredCertificate: async (name) => typeof (await fetchComponentStatus(name)).certificateExpired === 'string',
     renew: (name) => {
       const renewal =
         pendingRenewals.get(name) ??

@@ -13,7 +13,7 @@ const noFaults: AppliedFaults = { links: [], world: false, process: null };
 /** Interrupts an update if one of its faults was rejected or healed while the component did not respond. */
 class OutdatedUpdate extends Error {}
 
-interface Update {
+interface ComponentUpdate {
   readonly name: string;
   readonly desiredFaults: DesiredFaults;
   /** Throws OutdatedUpdate. Call it between reading a component's state and changing it. */
@@ -44,7 +44,7 @@ export class Reconciler {
     this.#dependencies = dependencies;
     this.#appliedFaults = dependencies.store.appliedFaults;
     // The previous engine may have applied or undone any unfinished fault without saving that.
-    const effects = dependencies.store.unfinished.flatMap((entry) => entry.effects);
+    const effects = dependencies.store.unfinishedEntries.flatMap((entry) => entry.effects);
     for (const effect of effects) {
       this.#recordApplied(effect.at, desiredFaultsOf(effect.at, [effect]));
       const { process, pods } = combineProcessEffects([effect]);
@@ -67,7 +67,7 @@ export class Reconciler {
   }
 
   /** Updates the components that have no call in progress. */
-  async updateIdle(): Promise<void> {
+  async reconcileIdle(): Promise<void> {
     const idleNames = [...this.affectedComponents].filter((name) => !this.#queues.has(name));
     await Promise.all(idleNames.map((name) => this.reconcile(name)));
   }
@@ -115,13 +115,13 @@ export class Reconciler {
   #runSerially<T>(name: string, work: () => Promise<T>): Promise<T> {
     const result = (this.#queues.get(name) ?? Promise.resolve()).then(work);
     // The caller receives the error; the next call must run nevertheless.
-    const releaseQueue = (): void => void (this.#queues.get(name) === turn && this.#queues.delete(name));
-    const turn = result.then(releaseQueue, releaseQueue);
-    this.#queues.set(name, turn);
+    const releaseQueue = (): void => void (this.#queues.get(name) === queueTail && this.#queues.delete(name));
+    const queueTail = result.then(releaseQueue, releaseQueue);
+    this.#queues.set(name, queueTail);
     return result;
   }
 
-  #planUpdate(name: string): Update {
+  #planUpdate(name: string): ComponentUpdate {
     const { store } = this.#dependencies;
     const entries = store.activeEntries.filter(({ effects }) => effects.some(({ at }) => at === name));
     const throwIfOutdated = (): void => {
@@ -168,7 +168,7 @@ export class Reconciler {
     const previousFaults = this.#appliedFaults.get(name) ?? noFaults;
     const links = [...new Set([...previousFaults.links, ...desired.linkFaults.keys()])];
     const world = previousFaults.world || hasWorldFault(desired);
-    const traffic = previousFaults.traffic === true || desired.traffic;
+    const traffic = previousFaults.traffic === true || desired.hasTrafficFaults;
     const process = previousFaults.process ?? (desired.process === 'running' ? null : { wholeNode: false });
     if (links.length > 0 || world || traffic || process !== null)
       this.#appliedFaults.set(name, { links, world, traffic, process });
@@ -186,7 +186,7 @@ export class Reconciler {
   }
 
   /** Puts the process and its pods into the desired state. */
-  async #reconcileProcess({ name, desiredFaults, throwIfOutdated, setTraffic }: Update): Promise<void> {
+  async #reconcileProcess({ name, desiredFaults, throwIfOutdated, setTraffic }: ComponentUpdate): Promise<void> {
     const { processes, log } = this.#dependencies;
     if (!this.#appliedFaults.get(name)?.process) return;
     const state = await processes.getState(name);
@@ -201,7 +201,7 @@ export class Reconciler {
       }
       throwIfOutdated();
       await this.#stopOrPause(name, desiredFaults, state);
-      if (affectsPods && desiredFaults.pods === 'running') await processes.setPods(name, 'running');
+      if (affectsPods && desiredFaults.pods === 'running') await processes.setPodsState(name, 'running');
     } else if (state !== 'running') {
       // Resuming a kubelet also resumes its pods, but not the node's kube-proxy, which may have other faults.
       await processes.ensureRunning({ name, wholeNode: false });
@@ -222,7 +222,7 @@ export class Reconciler {
       return processes.pause({ name, from, wholeNode: pods === 'frozen' });
     }
     if (from !== process) await processes.stop({ name, from, killed, wholeNode: false });
-    if (pods === 'frozen') await processes.setPods(name, 'frozen');
+    if (pods === 'frozen') await processes.setPodsState(name, 'frozen');
   }
 
   async #reconcileOrThrow(name: string): Promise<void> {
@@ -230,7 +230,7 @@ export class Reconciler {
     if (problem !== undefined) throw new WireError('unavailable', `waiting for ${problem}`);
   }
 
-  async #reconcileFaults({ name, desiredFaults, throwIfOutdated }: Update): Promise<void> {
+  async #reconcileFaults({ name, desiredFaults, throwIfOutdated }: ComponentUpdate): Promise<void> {
     const { calls, log } = this.#dependencies;
     const appliedFaults = this.#appliedFaults.get(name);
     if (appliedFaults === undefined) return;
@@ -259,11 +259,11 @@ export class Reconciler {
     if (appliedFaults === undefined) return;
     const links = appliedFaults.links.filter((to) => desired.linkFaults.has(to));
     const world = hasWorldFault(desired);
-    const { traffic } = desired;
-    const hasSameKinds = world === appliedFaults.world && traffic === (appliedFaults.traffic ?? false);
+    const { hasTrafficFaults } = desired;
+    const hasSameKinds = world === appliedFaults.world && hasTrafficFaults === (appliedFaults.traffic ?? false);
     if (links.length === appliedFaults.links.length && hasSameKinds && appliedFaults.process === null) return;
-    if (links.length === 0 && !world && !traffic) this.#appliedFaults.delete(name);
-    else this.#appliedFaults.set(name, { links, world, traffic, process: null });
+    if (links.length === 0 && !world && !hasTrafficFaults) this.#appliedFaults.delete(name);
+    else this.#appliedFaults.set(name, { links, world, traffic: hasTrafficFaults, process: null });
     await this.#dependencies.store.trySave();
   }
 }

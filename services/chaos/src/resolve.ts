@@ -23,7 +23,7 @@ export interface ResolveDependencies {
 
 interface ResolvedFault {
   readonly effects: readonly Effect[];
-  readonly selected: Pick<FaultRecord, 'targets' | 'pods' | 'nodes'>;
+  readonly selectedTargets: Pick<FaultRecord, 'targets' | 'pods' | 'nodes'>;
   readonly warnings: readonly string[];
 }
 
@@ -38,17 +38,17 @@ export function readFault(value: unknown): Fault {
  */
 export async function resolveFault({ calls, lookUp }: ResolveDependencies, fault: Fault): Promise<ResolvedFault> {
   const lookups = faultTypeOf(fault.kind).lookups?.(fault);
-  const site = lookups && (await lookUp(lookups));
+  const lookupResults = lookups && (await lookUp(lookups));
   const roleHolders = await findRoleHolders(calls, fault);
-  const cluster: ClusterView = { instanceNames: calls.componentNames, site, ...roleHolders };
+  const cluster: ClusterView = { instanceNames: calls.componentNames, lookupResults, ...roleHolders };
   const effects = withWireErrors(() => resolveEffects(fault, cluster));
-  const matchedPods = lookups?.targets.flatMap((target) => site?.pods(target) ?? []) ?? [];
+  const matchedPods = lookups?.targets.flatMap((target) => lookupResults?.pods(target) ?? []) ?? [];
   const pods = [...new Map(matchedPods.map((pod) => [pod.uid, pod])).values()];
   const nodes = instancesOf(effects.filter(hitsWholeNode));
   const components = instancesOf(effects.filter((effect) => !isSupportingEffect(fault, effect)));
   return {
     effects,
-    selected: {
+    selectedTargets: {
       targets: pods.length > 0 && !isTrafficFault(fault) ? pods.map(podKey) : components,
       ...(pods.length > 0 ? { pods } : {}),
       ...(nodes.length > 0 ? { nodes } : {}),

@@ -49,7 +49,7 @@ export async function callHeldComponent(
  * clusters that run in Docker and have no supervisor. A held component listens on its hold port for the
  * request to resume.
  */
-export function selfControl(context: WireContext, tls: TlsMaterial, calls: ComponentCalls): ProcessControl {
+export function createSelfControl(context: WireContext, tls: TlsMaterial, calls: ComponentCalls): ProcessControl {
   const callHoldPort = async (
     name: string,
     method: string,
@@ -120,7 +120,7 @@ export function selfControl(context: WireContext, tls: TlsMaterial, calls: Compo
     restart: (name) => requestIfRunning(name, 'restart'),
     stop: (request) => stopOrPause(request, 'stop'),
     pause: (request) => stopOrPause(request, 'pause'),
-    setPods: (name, pods) =>
+    setPodsState: (name, pods) =>
       stopOrPause({ name, wholeNode: pods === 'frozen' }, 'pause', pods === 'frozen' ? 'freezePods' : 'resumePods'),
     ensureRunning: async ({ name }) => {
       const currentState = await getState(name);

@@ -13,12 +13,12 @@ import { ChaosEngine } from './engine.js';
 import { FaultController } from './fault-controller.js';
 import { createFaultStepRecorder } from './fault-steps.js';
 import { killPods } from './kill-pods.js';
-import { startLive } from './live.js';
+import { startLiveServices } from './live.js';
 import { lookUp } from './look-up.js';
-import { supervisorControl } from './process-control.js';
+import { createSupervisorControl } from './process-control.js';
 import { createServerCertificate } from './scenario/certificates.js';
 import type { ScenarioDependencies } from './scenario/dependencies.js';
-import { selfControl } from './self-control.js';
+import { createSelfControl } from './self-control.js';
 import { StateFile } from './state-file.js';
 import { probeHttp } from './verdict/http.adapter.js';
 
@@ -62,8 +62,8 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   const calls = new ComponentCalls(context, tls, allComponents);
   const processes =
     config.supervisor === undefined
-      ? selfControl(context, tls, calls)
-      : supervisorControl(context, { address: config.supervisor, tls });
+      ? createSelfControl(context, tls, calls)
+      : createSupervisorControl(context, { address: config.supervisor, tls });
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
   await world.disk.makeDirectory(dataDirectory, { private: true });
@@ -80,7 +80,7 @@ async function startEngine(world: World, config: ChaosConfig): Promise<RunningCo
   });
   engine.follow(createFaultStepRecorder(telemetry.tracer));
   const { labsDirectory, apiservers } = config;
-  const liveServices = startLive({
+  const liveServices = startLiveServices({
     context,
     tls,
     client,

@@ -22,7 +22,7 @@ export async function healUntrackedFaults(
   dependencies: SweepDependencies,
   healedComponents: Set<string>,
 ): Promise<{ id: string; why: string }[]> {
-  const { calls, processes, name: self } = dependencies;
+  const { calls, processes, name: engineName } = dependencies;
   const healComponent = async (name: string) => {
     try {
       const state = await processes.getState(name);
@@ -50,7 +50,7 @@ export async function healUntrackedFaults(
       return [{ id: name, why: error.message }];
     }
   };
-  return (await Promise.all(calls.componentNames.filter((name) => name !== self).map(healComponent))).flat();
+  return (await Promise.all(calls.componentNames.filter((name) => name !== engineName).map(healComponent))).flat();
 }
 
 /** Kubelets of earlier releases do not implement the call, and have no stored faults to remove. */

@@ -3,7 +3,7 @@ import { type WireContext, WireError } from '@kubelab/wire';
 import type { Address, TlsMaterial } from '@kubelab/world';
 import { type Addresses, ComponentCalls } from './component-calls.js';
 import { ChaosEngine } from './engine.js';
-import { supervisorControl } from './process-control.js';
+import { createSupervisorControl } from './process-control.js';
 import { emptyState } from './state-file.js';
 
 const closeTimeoutMs = 10_000;
@@ -30,7 +30,7 @@ export async function startTemporaryEngine(
 ): Promise<TemporaryEngine> {
   const { world, telemetry } = context;
   const calls = new ComponentCalls(context, tls, components);
-  const processes = supervisorControl(context, { address: supervisor, tls });
+  const processes = createSupervisorControl(context, { address: supervisor, tls });
   const rejectPodFault = (): Promise<never> =>
     Promise.reject(new WireError('unimplemented', 'faults of pods and whole nodes need chaos-0'));
   let state = emptyState;

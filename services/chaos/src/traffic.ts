@@ -8,7 +8,7 @@ import {
   kindOf,
   type NodeDisturbance,
   nodeFaultMethods,
-  trafficCarriers,
+  trafficFaultHandlers,
 } from '@kubelab/chaos';
 import { WireError } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
@@ -19,12 +19,12 @@ import type { FaultEntry } from './state-file.js';
  * The timeout is long: for its first fault, a kube-proxy has to list the pods and to write rules for the
  * kernel.
  */
-const setDeadlineMs = 20_000;
+const setFaultsDeadlineMs = 20_000;
 
 type ComponentFault = DesiredFault<Fault | NodeDisturbance>;
 
 /** The component kinds that apply faults, with their RPC methods. */
-const carriers = [...Object.values(trafficCarriers), { component: 'kubelet', methods: nodeFaultMethods }];
+const carriers = [...Object.values(trafficFaultHandlers), { component: 'kubelet', methods: nodeFaultMethods }];
 /**
  * Fills the required `from` and `to` of a `podLink` fault. They are ignored, because `ends` specifies both
  * sides.
@@ -65,13 +65,13 @@ export async function syncTrafficFaults(
 ): Promise<void> {
   const carrier = carriers.find(({ component }) => component === kindOf(name));
   if (carrier === undefined) throw new Error(`${name} does not support traffic faults`);
-  const requestActivities = async (method: string, head: object, withinMs?: number): Promise<readonly FaultActivity[]> => {
-    const response = await calls.call(name, method, head, withinMs);
+  const requestActivities = async (method: string, head: object, timeoutMs?: number): Promise<readonly FaultActivity[]> => {
+    const response = await calls.call(name, method, head, timeoutMs);
     if (isRecord(response) && Array.isArray(response.faults)) return response.faults;
     throw new WireError('internal', `the response to ${method} has no list of faults`);
   };
   await onActivities(await requestActivities(carrier.methods.list, {}));
-  await onActivities(await requestActivities(carrier.methods.set, { faults: getFaults() }, setDeadlineMs));
+  await onActivities(await requestActivities(carrier.methods.set, { faults: getFaults() }, setFaultsDeadlineMs));
 }
 
 /**

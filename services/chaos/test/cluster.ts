@@ -21,13 +21,13 @@ import {
 import { propertiesOf } from '@kubelab/world/helpers';
 import { ComponentCalls } from '../src/component-calls.js';
 import { ChaosEngine } from '../src/engine.js';
-import { type ProcessState, supervisorControl } from '../src/process-control.js';
+import { type ProcessState, createSupervisorControl } from '../src/process-control.js';
 import { StateFile } from '../src/state-file.js';
-import { testSite } from './site.js';
-import { simulatedSupervisor } from './supervisor.js';
+import { fakeLookups } from './site.js';
+import { createFakeSupervisor } from './supervisor.js';
 
 const port = 1;
-export const supervisor: Address = { host: 'supervisor', port };
+export const supervisorAddress: Address = { host: 'supervisor', port };
 /** A kubelet restarts or resumes its pods when it has run for this time. */
 const podsStartDelayMs = 100;
 export const tls: TlsMaterial = {
@@ -50,7 +50,7 @@ interface Component {
 }
 
 /** Fakes the RPC service that sets and lists the faults of an apiserver, a kubelet or a kube-proxy. */
-function trafficService(name: string, hits: Map<string, number>): WireService {
+function fakeFaultService(name: string, hits: Map<string, number>): WireService {
   const nodeMethods = name.startsWith('node-') ? nodeFaultMethods : podFaultMethods;
   const methods = name.startsWith('apiserver') ? apiFaultMethods : nodeMethods;
   const warnings = methods === podFaultMethods ? ['no pod matches'] : [];
@@ -98,11 +98,11 @@ export class SimulatedCluster {
 
   constructor(seed: number, componentNames: readonly string[]) {
     this.simulation = createSimulation({ seed });
-    this.setNames(componentNames);
+    this.setComponentNames(componentNames);
   }
 
   /** Changes the engine's list of components. */
-  setNames(componentNames: readonly string[]): void {
+  setComponentNames(componentNames: readonly string[]): void {
     this.#componentNames = componentNames;
     this.#addresses?.set(addressesOf(componentNames));
   }
@@ -119,9 +119,9 @@ export class SimulatedCluster {
   }
 
   async startAll(): Promise<void> {
-    const world = this.simulation.world(supervisor.host);
+    const world = this.simulation.world(supervisorAddress.host);
     const context = { world, telemetry: silentTelemetry(world, 'test', world.host), links: createLinks() };
-    await serveWire(context, { address: supervisor, tls, services: [simulatedSupervisor(this)] });
+    await serveWire(context, { address: supervisorAddress, tls, services: [createFakeSupervisor(this)] });
     for (const name of this.#componentNames) await this.startComponent(name);
     await this.startEngine();
   }
@@ -141,7 +141,7 @@ export class SimulatedCluster {
       running: () => ({ role: () => component.role, ready: () => true }),
       processInfo: () => ({ pid: 1, memoryBytes: 0 }),
     });
-    const services = [debug, trafficService(name, component.hits)];
+    const services = [debug, fakeFaultService(name, component.hits)];
     await serveWire({ world, telemetry, links }, { address: { host: name, port }, tls, services });
     this.components.set(name, component);
     world.timers.setTimeout(() => this.podStates.delete(name), podsStartDelayMs);
@@ -174,9 +174,9 @@ export class SimulatedCluster {
       name: 'chaos-0',
       calls,
       stateFile,
-      processes: supervisorControl(context, { address: supervisor, tls }),
+      processes: createSupervisorControl(context, { address: supervisorAddress, tls }),
       lookUp: async () => {
-        const site = testSite({ sharesNetwork: false });
+        const site = fakeLookups({ sharesNetwork: false });
         const isResponsive = (node: string) => this.processStates.get(node) === 'running' && this.components.has(node);
         return {
           ...site,

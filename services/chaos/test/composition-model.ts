@@ -8,7 +8,7 @@ import type { SimulatedCluster } from './cluster.js';
 export type Facts = Readonly<Record<string, number>>;
 
 /** A fault, and the facts that it should cause. */
-export interface Sample {
+export interface FaultSample {
   readonly fault: object;
   /** In a key, `ID` stands for the fault's ID. */
   readonly facts: Facts;
@@ -19,7 +19,7 @@ export const componentNames = ['apiserver-0', 'dns-0', 'node-1', 'kube-proxy-1']
 const pausedLevel = 1;
 const downLevel = 2;
 
-const wholeNode = (level: number): Facts => ({
+const wholeNodeFacts = (level: number): Facts => ({
   'node-1 process': level,
   'node-1 pods': level,
   'kube-proxy-1 process': level,
@@ -28,17 +28,17 @@ const linkFault = { kind: 'link', from: 'apiserver-0', to: 'node-1' };
 const partitionFacts = { 'apiserver-0 blocks node-1': 1, 'node-1 blocks apiserver-0': 1 };
 const podSelectors = { from: 'db-0', to: 'app=web' };
 
-export const samples: readonly Sample[] = [
-  ...['node-1', 'kube-proxy-1'].flatMap((target): Sample[] => [
+export const faultSamples: readonly FaultSample[] = [
+  ...['node-1', 'kube-proxy-1'].flatMap((target): FaultSample[] => [
     { fault: { kind: 'stop', target }, facts: { [`${target} process`]: downLevel } },
     { fault: { kind: 'pause', target }, facts: { [`${target} process`]: pausedLevel } },
   ]),
   { fault: { kind: 'kill', target: 'node-1' }, facts: {} },
   { fault: { kind: 'restart', target: 'node-1', wholeNode: true }, facts: {} },
   { fault: { kind: 'certificate', target: 'node-1' }, facts: { 'node-1 expired': 1 } },
-  { fault: { kind: 'kill', target: 'node-1', wholeNode: true }, facts: wholeNode(downLevel) },
-  { fault: { kind: 'pause', target: 'node-1', wholeNode: true }, facts: wholeNode(pausedLevel) },
-  { fault: { kind: 'powerOff', target: 'node-1' }, facts: wholeNode(downLevel) },
+  { fault: { kind: 'kill', target: 'node-1', wholeNode: true }, facts: wholeNodeFacts(downLevel) },
+  { fault: { kind: 'pause', target: 'node-1', wholeNode: true }, facts: wholeNodeFacts(pausedLevel) },
+  { fault: { kind: 'powerOff', target: 'node-1' }, facts: wholeNodeFacts(downLevel) },
   { fault: { kind: 'pause', target: 'apiserver-0' }, facts: { 'apiserver-0 process': pausedLevel } },
   { fault: { kind: 'pause', target: 'pod/db-0' }, facts: { 'node-1 has ID': 1 } },
   { fault: { kind: 'isolate', target: 'pod/db-0' }, facts: { 'node-1 has ID': 1, 'kube-proxy-1 has ID': 1 } },
@@ -53,7 +53,7 @@ export const samples: readonly Sample[] = [
   { fault: { kind: 'api', effect: 'fail', code: 500 }, facts: { 'apiserver-0 has ID': 1 } },
 ];
 
-export function expectedFacts(faults: ReadonlyMap<string, Sample>): Facts {
+export function expectedFacts(faults: ReadonlyMap<string, FaultSample>): Facts {
   const allFacts: Record<string, number> = {};
   for (const [id, { facts }] of faults) {
     for (const [pattern, value] of Object.entries(facts)) {

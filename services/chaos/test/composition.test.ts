@@ -13,8 +13,8 @@ import {
   isHeld,
   componentNames,
   observeFacts,
-  type Sample,
-  samples,
+  type FaultSample,
+  faultSamples,
 } from './composition-model.js';
 
 const [firstSeed = 1, lastSeed = firstSeed] = (process.env.FAULT_SEEDS ?? '1-8').split('-').map(Number);
@@ -30,7 +30,7 @@ const fromCommand = { origin: 'command' } as const;
 /** Drives the engine, and tracks the faults that a user would believe to be active. */
 class ModelRun {
   readonly cluster: SimulatedCluster;
-  readonly acceptedFaults = new Map<string, Sample>();
+  readonly acceptedFaults = new Map<string, FaultSample>();
   readonly stepLog: string[] = [];
   #werePodsKilled = false;
 
@@ -39,7 +39,7 @@ class ModelRun {
   }
 
   /** Returns undefined if the fault is rejected. */
-  async inject(sample: Sample, extraFields: object = {}): Promise<string | undefined> {
+  async inject(sample: FaultSample, extraFields: object = {}): Promise<string | undefined> {
     const fault = { ...sample.fault, ...extraFields };
     try {
       const { id } = await this.#assertFaultsPersist(this.cluster.engine.inject(fault, fromCommand));
@@ -112,7 +112,7 @@ class ModelRun {
 }
 
 /** Runs `body`, heals its faults one by one, and returns a description of the first violation. */
-async function violationOf(seed: number, body: (run: ModelRun) => Promise<void>): Promise<string | undefined> {
+async function findViolation(seed: number, body: (run: ModelRun) => Promise<void>): Promise<string | undefined> {
   const run = new ModelRun(seed);
   const { cluster } = run;
   try {
@@ -153,7 +153,7 @@ async function takeRandomStep(run: ModelRun, random: Random): Promise<void> {
     cluster.savesLeft = random.int(3);
     stepLog.push(`the disk is full after ${cluster.savesLeft} saves`);
   }
-  const id = await run.inject(pick(samples), action === 'expire' ? { durationMs: 1_000 } : {});
+  const id = await run.inject(pick(faultSamples), action === 'expire' ? { durationMs: 1_000 } : {});
   if (isDiskFull && random.int(2) === 0) await run.restartEngine();
   if (action === 'expire' && id !== undefined) {
     acceptedFaults.delete(id);
@@ -165,7 +165,7 @@ async function takeRandomStep(run: ModelRun, random: Random): Promise<void> {
 
 t.test('after any sequence of steps, the effect equals that of the accepted faults', async (t) => {
   for (let seed = firstSeed; seed <= lastSeed; seed += 1) {
-    const violation = await violationOf(seed, async (run) => {
+    const violation = await findViolation(seed, async (run) => {
       const { random } = run.cluster.simulation.world('test');
       for (let step = 0; step < stepsPerSeed; step += 1) {
         await takeRandomStep(run, random);
@@ -177,9 +177,9 @@ t.test('after any sequence of steps, the effect equals that of the accepted faul
 });
 
 t.test('every pair of process faults combines, and healing one leaves the other in effect', async (t) => {
-  const processSamples = samples.filter(({ facts }) => Object.keys(facts).every(isLifecycleFact));
+  const processSamples = faultSamples.filter(({ facts }) => Object.keys(facts).every(isLifecycleFact));
   for (const first of processSamples) {
-    const violation = await violationOf(1, async (run) => {
+    const violation = await findViolation(1, async (run) => {
       for (const second of processSamples) {
         for (const sample of [first, second]) {
           await run.inject(sample);
@@ -222,14 +222,14 @@ const testCases: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<
     const { id } = await engine.inject({ kind: 'clock', target: 'dns-0', skew: '1s' }, fromCommand);
     simulation.pause('node-1');
     await assert.rejects(engine.inject({ kind: 'clock', target: 'node-1', skew: '1s' }, fromCommand));
-    const skews: number[] = [];
+    const appliedSkews: number[] = [];
     Object.defineProperty(cluster.component('node-1').faults, 'skewMs', {
       get: () => 0,
-      set: (ms) => skews.push(ms),
+      set: (ms) => appliedSkews.push(ms),
     });
     simulation.resume('node-1');
     await engine.heal(id);
-    assert.deepEqual(skews, []);
+    assert.deepEqual(appliedSkews, []);
   },
   'a fault that has restarted one of its targets is accepted, and names the other': async (cluster) => {
     cluster.beforeControl = (name) => {
@@ -284,5 +284,5 @@ const testCases: Readonly<Record<string, (cluster: SimulatedCluster) => Promise<
 };
 
 for (const [name, body] of Object.entries(testCases)) {
-  t.test(name, async (t) => t.equal(await violationOf(1, ({ cluster }) => body(cluster)), undefined));
+  t.test(name, async (t) => t.equal(await findViolation(1, ({ cluster }) => body(cluster)), undefined));
 }

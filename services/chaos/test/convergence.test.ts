@@ -34,7 +34,7 @@ const makePod = (isReady: boolean): Pod => ({
     conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }],
   },
 });
-const slice = (addresses: string[], addressType = 'IPv4') => ({
+const makeSlice = (addresses: string[], addressType = 'IPv4') => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   addressType,
@@ -53,7 +53,7 @@ const service = {
   metadata: { name: 'web', namespace: 'default' },
   spec: { selector: { app: 'web' } },
 };
-const withFamilies = (...ipFamilies: string[]) => ({ ...service, spec: { ...service.spec, ipFamilies } });
+const serviceWithFamilies = (...ipFamilies: string[]) => ({ ...service, spec: { ...service.spec, ipFamilies } });
 const dualStackStatus = { ...makePod(true).status, podIPs: [{ ip: '127.64.1.9' }, { ip: 'fd00:244::9' }] };
 const settledStatus = { observedGeneration: 2, replicas: 1, updatedReplicas: 1, availableReplicas: 1 };
 const convergedCluster: ClusterObjects = {
@@ -63,7 +63,7 @@ const convergedCluster: ClusterObjects = {
   daemonSets: [],
   pods: [makePod(true)],
   services: [service],
-  endpointSlices: [slice(['127.64.1.9'])],
+  endpointSlices: [makeSlice(['127.64.1.9'])],
   endpoints: [makeEndpoints(['127.64.1.9'])],
 };
 
@@ -102,15 +102,15 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
     'a Service with an IPv6 address only',
     {
       pods: [{ ...makePod(true), status: dualStackStatus }],
-      services: [withFamilies('IPv6')],
-      endpointSlices: [slice(['fd00:244::9'], 'IPv6')],
+      services: [serviceWithFamilies('IPv6')],
+      endpointSlices: [makeSlice(['fd00:244::9'], 'IPv6')],
       endpoints: [makeEndpoints(['fd00:244::9'])],
     },
     [],
   ],
   [
     'a Service with addresses of both families, whose second has no endpoints yet',
-    { pods: [{ ...makePod(true), status: dualStackStatus }], services: [withFamilies('IPv4', 'IPv6')] },
+    { pods: [{ ...makePod(true), status: dualStackStatus }], services: [serviceWithFamilies('IPv4', 'IPv6')] },
     [/^EndpointSlices of default\/web list nothing, but the ready pods have fd00:244::9$/],
   ],
 ];

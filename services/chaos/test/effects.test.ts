@@ -69,12 +69,12 @@ t.test(
       'etcd-raft-2>etcd-raft-0',
       'etcd-raft-2>etcd-raft-1',
     ]);
-    const three = affectedLinksOf({
+    const threeWayLinks = affectedLinksOf({
       kind: 'partition',
       groups: [['etcd-raft-0'], ['etcd-raft-1'], ['etcd-raft-2', 'apiserver-0']],
     });
     t.equal(
-      three.length,
+      threeWayLinks.length,
       2 * (3 + 2),
       'both directions of 3 member-to-member links and 2 apiserver-to-member links',
     );
@@ -161,9 +161,9 @@ t.test('the planned calls change exactly the faults that differ', async (t) => {
       { method: 'debug.clock.set', head: { skewMs: 0 } },
     ],
   );
-  const untouched = { links: [], world: false, process: null };
+  const nothingApplied = { links: [], world: false, process: null };
   t.strictSame(
-    planDebugCalls(desiredFaultsOf('x', []), { links: untrackedLinks, skewMs: 7 }, untouched),
+    planDebugCalls(desiredFaultsOf('x', []), { links: untrackedLinks, skewMs: 7 }, nothingApplied),
     [],
     'faults that the engine did not set are left unchanged',
   );

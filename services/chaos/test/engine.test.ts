@@ -103,11 +103,11 @@ t.test('a fault expires after its duration without removing another fault on the
   await withCluster(async (cluster) => {
     const { links } = cluster.component('etcd-raft-0');
     const linkFault = { kind: 'link', from: 'etcd-raft-0', to: 'etcd-raft-1' };
-    const short = await cluster.engine.inject({ ...linkFault, delay: '1s', duration: '5s' }, fromCommand);
+    const timedRecord = await cluster.engine.inject({ ...linkFault, delay: '1s', duration: '5s' }, fromCommand);
     const untimedRecord = await cluster.engine.inject({ ...linkFault, lossRate: 0.5 }, fromCommand);
     t.match(links.faultFor('etcd-raft-1', 'x'), { delayMs: 1_000, lossRate: 0.5 });
-    await cluster.waitUntil(() => stateOf(cluster, short) === 'healed');
-    const { injectedAtMs, healedAtMs = 0 } = cluster.engine.find(short.id) ?? short;
+    await cluster.waitUntil(() => stateOf(cluster, timedRecord) === 'healed');
+    const { injectedAtMs, healedAtMs = 0 } = cluster.engine.find(timedRecord.id) ?? timedRecord;
     t.ok(healedAtMs - injectedAtMs >= 5_000 && healedAtMs - injectedAtMs < 6_000);
     t.strictSame(links.list(), { 'etcd-raft-1': [{ blocked: false, lossRate: 0.5 }] });
     await cluster.engine.heal(untimedRecord.id);
@@ -311,7 +311,7 @@ t.test('a fault of the API survives restarts, reaches a new apiserver, and adds 
     await cluster.startEngine();
     t.equal(await setHitsAndReadTotal('apiserver-0', 4), 6, 'a restarted engine counts nothing twice');
     await cluster.startComponent('apiserver-1');
-    cluster.setNames([...componentNames, 'apiserver-1']);
+    cluster.setComponentNames([...componentNames, 'apiserver-1']);
     t.equal(await setHitsAndReadTotal('apiserver-1', 1), 7);
     await cluster.waitUntil(() => stateOf(cluster, record) === 'healed');
     t.strictSame([...cluster.component('apiserver-0').hits, ...cluster.component('apiserver-1').hits], []);
@@ -322,7 +322,7 @@ t.test('healing a pod partition records its final hit count, even while a kube-p
   await withCluster(async (cluster) => {
     const { engine } = cluster;
     await cluster.startComponent('kube-proxy-2');
-    cluster.setNames([...componentNames, 'kube-proxy-2']);
+    cluster.setComponentNames([...componentNames, 'kube-proxy-2']);
     await t.rejects(engine.inject({ ...podPartition, to: 'app in db' }, fromCommand), {
       message: /^fault\.to: /,
     });
@@ -333,7 +333,7 @@ t.test('healing a pod partition records its final hit count, even while a kube-p
     t.strictSame(await engine.heal(id), { healed: [id], notHealed: [] });
     t.equal(engine.find(id)?.hits, 9);
     t.equal(cluster.component('kube-proxy-1').hits.size, 0);
-    cluster.setNames(etcdMembers);
+    cluster.setComponentNames(etcdMembers);
     await t.rejects(engine.inject(podPartition, fromCommand), { message: /needs a kube-proxy/ });
   });
 });

@@ -56,7 +56,7 @@ async function withEtcdMember(
   const world = simulation.world('chaos-0');
   const telemetry = silentTelemetry(world, 'chaos', 'chaos-0');
   const context = { world, telemetry, links: createLinks() };
-  const work = async () => {
+  const runTest = async () => {
     await startMember(simulation);
     const verdict = new LiveVerdict({
       context,
@@ -67,7 +67,7 @@ async function withEtcdMember(
     await body(verdict, simulation, telemetry);
   };
   let isDone = false;
-  const testResult = work().finally(() => {
+  const testResult = runTest().finally(() => {
     isDone = true;
   });
   testResult.catch(() => undefined);

@@ -2,7 +2,7 @@ import { type NodeFacts, parseFault } from '@kubelab/chaos';
 import t from 'tap';
 import { resolveEffects, warningsOf } from '../src/effects.js';
 import { SimulatedCluster } from './cluster.js';
-import { testSite } from './site.js';
+import { fakeLookups } from './site.js';
 
 const instanceNames = ['apiserver-0', 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
 const powerOffFault = { kind: 'powerOff', target: 'node-1' };
@@ -10,7 +10,7 @@ const fromCommand = { origin: 'command' } as const;
 
 function planFault(faultSpec: object, facts: Partial<NodeFacts> = {}) {
   const fault = parseFault(faultSpec);
-  const cluster = { instanceNames, activeInstances: new Map(), site: testSite(facts) };
+  const cluster = { instanceNames, activeInstances: new Map(), lookupResults: fakeLookups(facts) };
   return { effects: resolveEffects(fault, cluster), warnings: warningsOf(fault, cluster) };
 }
 
@@ -41,7 +41,7 @@ t.test('a one-way partition drops what the first group sends, at both ends', asy
 t.test(
   'a fault that the runtime cannot apply is rejected, but only causes a warning with `wholeNode`',
   async (t) => {
-    const unsupported = { cutProblem: 'no means', freezeProblem: 'no means' };
+    const unsupportedRuntime = { cutProblem: 'no means', freezeProblem: 'no means' };
     for (const fault of [
       powerOffFault,
       { kind: 'isolate', target: 'node-1' },
@@ -51,13 +51,13 @@ t.test(
       { kind: 'partition', groups: [['zone=a'], ['apiserver']] },
       { kind: 'podLink', from: 'db-0', to: '*', reset: true },
     ]) {
-      t.throws(() => planFault(fault, unsupported), /no means/, JSON.stringify(fault));
+      t.throws(() => planFault(fault, unsupportedRuntime), /no means/, JSON.stringify(fault));
     }
     for (const fault of [
       { kind: 'pause', target: 'node-1' },
       { kind: 'partition', groups: [['node-1'], ['apiserver']] },
     ]) {
-      t.match(planFault({ ...fault, wholeNode: true }, unsupported).warnings.join(), 'no means', fault.kind);
+      t.match(planFault({ ...fault, wholeNode: true }, unsupportedRuntime).warnings.join(), 'no means', fault.kind);
     }
   },
 );

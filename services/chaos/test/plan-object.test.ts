@@ -17,8 +17,8 @@ const makeRecord = (injectionIndex: number, state: FaultRecord['state'], injecte
   fault: { kind: 'kill', target: 'leader' },
   object: `u/${injectionIndex}`,
 });
-const planWithDefaults = (situation: Partial<PlanInput>) =>
-  planFaultObject({ uid: 'u', createdAtMs: 0, schedule: singleInjection, status: {}, records: [], nowMs: 0, ...situation });
+const planWithDefaults = (input: Partial<PlanInput>) =>
+  planFaultObject({ uid: 'u', createdAtMs: 0, schedule: singleInjection, status: {}, records: [], nowMs: 0, ...input });
 
 t.test('scheduled faults are injected when they are due, once each time', async (t) => {
   const delayedSchedule = { ...singleInjection, startAfterMs: 5_000 };
@@ -71,7 +71,7 @@ t.test('scheduled faults are injected when they are due, once each time', async 
       1_000,
     ],
   ];
-  for (const [name, situation, dueInjection, recheckAfterMs] of cases) t.match(planWithDefaults(situation), { dueInjection, recheckAfterMs }, name);
+  for (const [name, input, dueInjection, recheckAfterMs] of cases) t.match(planWithDefaults(input), { dueInjection, recheckAfterMs }, name);
 });
 
 t.test('the phase shows the result of the last injection', async (t) => {

@@ -19,7 +19,7 @@ import { SimulatedCluster } from './cluster.js';
 const fromCommand = { origin: 'command' } as const;
 const addressesOf = (memberNames: readonly string[]): Record<string, Address> =>
   Object.fromEntries(memberNames.map((host) => [host, { host, port: 2_380 }]));
-const tlsOf = (commonName: string, group: string): TlsMaterial => ({
+const makeTls = (commonName: string, group: string): TlsMaterial => ({
   caPem: '',
   certPem: '',
   keyPem: '',
@@ -37,7 +37,7 @@ t.test('a fault ends when its target is removed, and does not affect a replaceme
       { kind: 'clock', target: 'etcd-raft', skewMs: 500 },
     ];
     for (const fault of faults) await cluster.engine.inject(fault, fromCommand);
-    cluster.setNames(memberNames.slice(0, 2));
+    cluster.setComponentNames(memberNames.slice(0, 2));
     await cluster.wait(2_000);
     t.strictSame(
       cluster.engine.list().map(({ state }) => state),
@@ -46,7 +46,7 @@ t.test('a fault ends when its target is removed, and does not affect a replaceme
     t.strictSame(cluster.component('etcd-raft-0').links.list(), {});
     t.notOk(cluster.components.has('etcd-raft-2'), 'healing does not start the removed member');
     await cluster.startComponent('etcd-raft-2');
-    cluster.setNames(memberNames);
+    cluster.setComponentNames(memberNames);
     await cluster.wait(2_000);
     t.strictSame(
       memberNames.map((name) => cluster.component(name).faults.skewMs),
@@ -54,7 +54,7 @@ t.test('a fault ends when its target is removed, and does not affect a replaceme
     );
     await cluster.engine.inject({ kind: 'pause', target: 'etcd-raft-2' }, fromCommand);
     cluster.crashEngine();
-    cluster.setNames(memberNames.slice(0, 2));
+    cluster.setComponentNames(memberNames.slice(0, 2));
     await cluster.startEngine();
     t.strictSame(
       (await cluster.engine.heal()).notHealed,
@@ -76,7 +76,7 @@ function startMember(simulation: Simulation, name: string, memberNames: readonly
     telemetry,
     links,
     debug: debugService({ world, name, component: 'etcd-raft', telemetry, links, processInfo, running }),
-    tls: tlsOf(name, 'kubelab:etcd-members'),
+    tls: makeTls(name, 'kubelab:etcd-members'),
     listen: { host: name, port: 2_380 },
     dataDirectory: `/data/${simulation.nowMs}`,
     initialCluster: addressesOf(memberNames),
@@ -89,10 +89,10 @@ t.test('the linearizability check continues while all etcd members are replaced'
   const { simulation } = cluster;
   const world = simulation.world('chaos-0');
   const context = { world, telemetry: silentTelemetry(world, 'chaos', 'chaos-0'), links: createLinks() };
-  const tls = tlsOf('kubelab:chaos-0', 'kubelab:operators');
+  const tls = makeTls('kubelab:chaos-0', 'kubelab:operators');
   let memberNames = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
   const components = new LiveValue(addressesOf(memberNames));
-  const calls = new ComponentCalls(context, tlsOf('kubernetes-admin', 'kubelab:operators'), components);
+  const calls = new ComponentCalls(context, makeTls('kubernetes-admin', 'kubelab:operators'), components);
   const verdict = new LiveVerdict({ context, tls, components, apiservers: [] });
   const memberIds = new Map<string, string>();
   const callLeader = async (method: string, head: object): Promise<void> => {
@@ -140,9 +140,9 @@ t.test('the linearizability check continues while all etcd members are replaced'
 
 t.test("learners are ignored when computing the leader's majority", async (t) => {
   const voters = ['a', 'b', 'c'];
-  const view = (name: string, role: string) => ({ name, role, term: 1, leader: 'a', voters });
-  t.equal(findMajorityLeader([view('a', 'leader'), view('b', 'follower')], 5), 'a');
-  t.equal(findMajorityLeader([view('a', 'leader'), view('d', 'learner'), view('e', 'learner')], 5), undefined);
+  const makeMemberView = (name: string, role: string) => ({ name, role, term: 1, leader: 'a', voters });
+  t.equal(findMajorityLeader([makeMemberView('a', 'leader'), makeMemberView('b', 'follower')], 5), 'a');
+  t.equal(findMajorityLeader([makeMemberView('a', 'leader'), makeMemberView('d', 'learner'), makeMemberView('e', 'learner')], 5), undefined);
 });
 
 t.test('the watch of a removed apiserver is checked for gaps up to its last event', async (t) => {
@@ -150,7 +150,7 @@ t.test('the watch of a removed apiserver is checked for gaps up to its last even
   const makeEvent = (resourceVersion: number) =>
     ({ type: 'MODIFIED', name: 'a', content: '', resourceVersion }) as const;
   for (const watch of ['complete', 'skipping']) ledger.addWatch(watch, 0);
-  for (const version of [1, 2, 3]) ledger.wrote(makeEvent(version));
+  for (const version of [1, 2, 3]) ledger.recordWrite(makeEvent(version));
   ledger.recordEvent('complete', makeEvent(1));
   ledger.recordEvent('skipping', makeEvent(2));
   ledger.removeWatch('complete');

@@ -7,7 +7,7 @@ import t from 'tap';
 import { buildFailoverReport } from '../src/report/failover-report.js';
 import { FailureLog } from '../src/report/failure-log.js';
 import { GapLog } from '../src/report/gap-log.js';
-import { OperationLog, writeOutcomes } from '../src/report/operation-log.js';
+import { OperationLog, classifyMissingWrites } from '../src/report/operation-log.js';
 import { findMajorityLeader, LeaderHistory } from '../src/report/raft-log.js';
 import { ReadinessLog } from '../src/report/readiness-log.js';
 import { checkReport } from '../src/scenario/evaluate.js';
@@ -50,9 +50,9 @@ t.test('the leader is the member that a majority follows, not one that claims to
     makeMemberView('c', 'follower', 4, ''),
   ];
   t.equal(findMajorityLeader(partitionedLeader, 3), undefined, 'no follower recognizes the leader');
-  const two = [makeMemberView('a', 'leader', 4, 'a'), makeMemberView('b', 'leader', 5, 'b'), makeMemberView('c', 'follower', 5, 'b')];
-  t.equal(findMajorityLeader(two, 3), 'b');
-  t.equal(findMajorityLeader(two.slice(0, 2), 3), undefined, 'no majority responds for the newest leader');
+  const twoLeaders = [makeMemberView('a', 'leader', 4, 'a'), makeMemberView('b', 'leader', 5, 'b'), makeMemberView('c', 'follower', 5, 'b')];
+  t.equal(findMajorityLeader(twoLeaders, 3), 'b');
+  t.equal(findMajorityLeader(twoLeaders.slice(0, 2), 3), undefined, 'no majority responds for the newest leader');
   t.end();
 });
 
@@ -60,17 +60,17 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   const measurements = {
     operations: new OperationLog(),
     leaderHistory: new LeaderHistory(),
-    watches: new GapLog(),
+    watchGaps: new GapLog(),
     readiness: new ReadinessLog(),
     failures: new FailureLog(),
   };
-  const { operations, leaderHistory, watches, readiness, failures } = measurements;
+  const { operations, leaderHistory, watchGaps, readiness, failures } = measurements;
   const recorder = new Recorder();
   const recordResponse = (calledAtMs: number, returnedAtMs: number, revision: number, changed: boolean) =>
     recorder.revisions.push({ client: 'c', what: 'x', calledAtMs, returnedAtMs, revision, changed });
   recordResponse(900, 990, 1, true);
   recordResponse(1_000, 1_100, 2, true);
-  operations.take(recorder);
+  operations.importFrom(recorder);
   t.notOk(operations.wroteAfter(1_050));
   recordResponse(1_890, 1_900, 3, false);
   recordResponse(2_000, 2_010, 4, true);
@@ -79,8 +79,8 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   const neverReturned = Number.POSITIVE_INFINITY;
   recorder.registerHistory.push({ client: 'c', operation: writeOperation, calledAtMs: 1_200, returnedAtMs: neverReturned });
   recorder.registerHistory.push({ client: 'c', operation: readOperation, calledAtMs: 1_200, returnedAtMs: neverReturned });
-  operations.take(recorder);
-  operations.take(recorder);
+  operations.importFrom(recorder);
+  operations.importFrom(recorder);
   t.ok(operations.wroteAfter(1_050));
 
   const viewsWithLeader = (leader: string, term: number) =>
@@ -90,9 +90,9 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   leaderHistory.add(1_150, viewsWithLeader('', 2), 3);
   leaderHistory.add(1_400, viewsWithLeader('b', 2), 3);
   leaderHistory.add(2_000, viewsWithLeader('b', 2), 3);
-  watches.beginGap('watch of apiserver-0', 1_080);
-  watches.beginGap('watch of apiserver-0', 1_300);
-  watches.endGap('watch of apiserver-0', 1_580);
+  watchGaps.beginGap('watch of apiserver-0', 1_080);
+  watchGaps.beginGap('watch of apiserver-0', 1_300);
+  watchGaps.endGap('watch of apiserver-0', 1_580);
   readiness.recordCounts(
     500,
     new Map([
@@ -126,9 +126,9 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   t.match(reportWithIncident, { incidentId: 4, leaderlessMs: 312, lostWrites: 0 }, 'the incident has the exact times');
   t.match(reportWithIncident.text.join('\n'), /for 312 ms; .*\nb leads after 0.3 s\n[\s\S]*'kubelab incidents 4'/);
   const pauseRecord = { ...faultRecord, fault: { kind: 'pause', target: 'leader' } } as const;
-  const withoutExit = { ...leaderKillIncident, steps: leaderKillIncident.steps.filter(({ number }) => number !== 2) };
-  t.match(buildFailoverReport(pauseRecord, measurements, span, withoutExit), { leaderlessMs: 320 }, 'from the injection');
-  t.match(buildFailoverReport(faultRecord, measurements, span, withoutExit), { leaderlessMs: 350 }, 'from the polls');
+  const incidentWithoutExit = { ...leaderKillIncident, steps: leaderKillIncident.steps.filter(({ number }) => number !== 2) };
+  t.match(buildFailoverReport(pauseRecord, measurements, span, incidentWithoutExit), { leaderlessMs: 320 }, 'from the injection');
+  t.match(buildFailoverReport(faultRecord, measurements, span, incidentWithoutExit), { leaderlessMs: 350 }, 'from the polls');
   const offReport = buildFailoverReport(
     faultRecord,
     { ...measurements, leaderHistory: new LeaderHistory() },
@@ -138,9 +138,9 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   t.strictSame(new Set(Object.values(offMetrics)), new Set(['f1', null]), 'nothing was measured');
   t.match(lines.at(-1), /the verdict was off/);
 
-  const unjudged = buildFailoverReport(faultRecord, measurements, { ...span, verifiedUntilMs: 1_400 });
-  t.match(unjudged, { lostWrites: null, ambiguousWrites: null, longestSilenceMs: 800 });
-  t.match(unjudged.text.join('\n'), /could not be checked/);
+  const uncheckedReport = buildFailoverReport(faultRecord, measurements, { ...span, verifiedUntilMs: 1_400 });
+  t.match(uncheckedReport, { lostWrites: null, ambiguousWrites: null, longestSilenceMs: 800 });
+  t.match(uncheckedReport.text.join('\n'), /could not be checked/);
   t.end();
 });
 
@@ -148,7 +148,7 @@ t.test('a metric is 0 without a disruption; without a recovery it is null and fa
   const measurements = {
     operations: new OperationLog(),
     leaderHistory: new LeaderHistory(),
-    watches: new GapLog(),
+    watchGaps: new GapLog(),
     readiness: new ReadinessLog(),
     failures: new FailureLog(),
   };
@@ -162,7 +162,7 @@ t.test('a metric is 0 without a disruption; without a recovery it is null and fa
   t.ok(meetsLimit('reschedule'));
   measurements.readiness.recordCounts(0, desiredReplicas);
   measurements.readiness.recordCounts(20, new Map([['ReplicaSet default/web', 1]]));
-  measurements.watches.beginGap('watch of all apiservers', 20);
+  measurements.watchGaps.beginGap('watch of all apiservers', 20);
   t.match(buildReport(), { rescheduleMs: null, watchResumeGapMs: null });
   t.notOk(meetsLimit('reschedule'), 'the pods never came back');
   t.notOk(meetsLimit('watchResumeGap'));
@@ -173,7 +173,7 @@ t.test('a loss of ready pods that never recovers is reported', (t) => {
   const readiness = new ReadinessLog();
   readiness.recordCounts(0, new Map([['ReplicaSet default/web', 2]]));
   readiness.recordCounts(20, new Map([['ReplicaSet default/web', 1]]));
-  const loss = { owner: 'ReplicaSet default/web', readyBefore: 2, readyMin: 1, wholeAtMs: Number.POSITIVE_INFINITY };
+  const loss = { owner: 'ReplicaSet default/web', readyBefore: 2, readyMin: 1, recoveredAtMs: Number.POSITIVE_INFINITY };
   t.strictSame(readiness.findLosses(10, new Map([['ReplicaSet default/web', 2]])), [loss]);
   t.strictSame(
     readiness.findLosses(10, new Map([['ReplicaSet default/web', 1]])),
@@ -191,13 +191,13 @@ t.test('a loss of ready pods that never recovers is reported', (t) => {
 
 t.test('an acknowledged write is lost if a watch has passed its revision without seeing it', (t) => {
   const recorder = new Recorder();
-  const watch = (complete: number, revisions: readonly number[]) =>
+  const makeWatch = (complete: number, revisions: readonly number[]) =>
     Object.assign(Object.create(null), {
       options: { ofEverything: true },
       complete,
       events: revisions.map((revision) => ({ type: 'put', key: 'k', value: '', revision })),
     });
-  recorder.watches.push(watch(7, [5, 7]));
+  recorder.watches.push(makeWatch(7, [5, 7]));
   for (const revision of [5, 6, 8]) {
     recorder.writes.push({ key: 'k', value: 'v', revision });
     recorder.revisions.push({
@@ -211,7 +211,7 @@ t.test('an acknowledged write is lost if a watch has passed its revision without
   }
   // Writes are identified by their start time. The watch skipped revision 6 (60 ms) and has not reached
   // revision 8 (80 ms).
-  const outcomes = writeOutcomes(recorder);
+  const outcomes = classifyMissingWrites(recorder);
   t.strictSame(outcomes, { lost: [60], unseen: [80] });
   const log = new OperationLog();
   log.addOutcomes(outcomes);

@@ -245,12 +245,12 @@ steps:
 });
 
 t.test('a scenario and its files are read in UTF-16, and errors name the file and the line', async (t) => {
-  const utf16 = (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le');
+  const encodeUtf16 = (text: string) => Buffer.from(`\uFEFF${text}`, 'utf16le');
   const configMapYaml = 'apiVersion: v1\nkind: ConfigMap\nmetadata: { name: a }\ndata: { dessert: crème }\n';
   const scenarioThatApplies = (name: string) => `title: crème\nsteps:\n  - apply: ${name}\n`;
   const folder = t.testdir({
-    'good.yaml': utf16(scenarioThatApplies('map.YAML')),
-    'map.YAML': utf16(configMapYaml),
+    'good.yaml': encodeUtf16(scenarioThatApplies('map.YAML')),
+    'map.YAML': encodeUtf16(configMapYaml),
     'latin.yaml': Buffer.from(scenarioThatApplies('map.YAML'), 'latin1'),
     'applies-latin.yaml': scenarioThatApplies('latin-map.yaml'),
     'latin-map.yaml': Buffer.from(configMapYaml, 'latin1'),

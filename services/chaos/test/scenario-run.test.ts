@@ -54,7 +54,7 @@ async function runScenario(scenarioYaml: string, stateWhileRunning: VerdictState
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('chaos-0');
   let isVerdictRunning = false;
-  const unused = () => Promise.reject(new Error('the scenario does not use the API'));
+  const rejectCall = () => Promise.reject(new Error('the scenario does not use the API'));
   const verdict = {
     raft: new LeaderHistory(),
     wroteAfter: () => true,
@@ -65,7 +65,7 @@ async function runScenario(scenarioYaml: string, stateWhileRunning: VerdictState
     },
     stop: async () => makeVerdictReport(finalState),
   };
-  const client = new Client({ request: unused, stream: unused, close: async () => undefined });
+  const client = new Client({ request: rejectCall, stream: rejectCall, close: async () => undefined });
   const events: ScenarioEvent[] = [];
   const scenario = parseScenario(scenarioYaml, {});
   const run = new ScenarioRun(
@@ -74,11 +74,11 @@ async function runScenario(scenarioYaml: string, stateWhileRunning: VerdictState
       client,
       verdict,
       unreadyComponents: async () => [],
-      writeThrough: async () => undefined,
+      probeWriteVia: async () => undefined,
       httpGet: async () => undefined,
-      silence: async (name) => (name === 'node-1' ? undefined : `${name} is silent`),
-      calls: { componentNames: [], call: unused },
-      issueCertificate: unused,
+      pingComponent: async (name) => (name === 'node-1' ? undefined : `${name} is silent`),
+      calls: { componentNames: [], call: rejectCall },
+      issueCertificate: rejectCall,
       tracer: { nowMs: () => 0, recordStep: () => undefined },
       engine: {
         list: () => [],
@@ -117,18 +117,18 @@ t.test('in stepwise mode, a step with a lesson shows the lesson and waits for th
   const [firstPassedAtMs, secondPassedAtMs] = passedEvents.map((event) => ('atMs' in event ? event.atMs : 0));
   t.ok((secondPassedAtMs ?? 0) - (firstPassedAtMs ?? 0) >= 12_000, 'the second step waited for the learner');
   t.equal(wasStillWaiting, false, 'no step waits for the learner');
-  const withoutPauses = await runScenario(scenarioYaml, 'clean', 'clean');
-  t.notOk(withoutPauses.events.some((event) => 'state' in event && event.state === 'waiting'));
+  const continuousRun = await runScenario(scenarioYaml, 'clean', 'clean');
+  t.notOk(continuousRun.events.some((event) => 'state' in event && event.state === 'waiting'));
 });
 
 t.test('a `component` condition reports why the component does not respond', async (t) => {
-  const stepResultOf = async (condition: string) => {
+  const runExpectStep = async (condition: string) => {
     const { events } = await runScenario(`steps:\n  - expect: ${condition}\n`, 'clean', 'clean');
     return events.find((event) => 'state' in event && event.state !== 'running');
   };
-  t.match(await stepResultOf('component node-1 answers'), { state: 'passed' });
-  t.match(await stepResultOf('component node-2 fails'), { state: 'passed', text: /node-2 is silent/ });
-  t.match(await stepResultOf('component node-2 answers'), { state: 'failed', text: /node-2 is silent/ });
+  t.match(await runExpectStep('component node-1 answers'), { state: 'passed' });
+  t.match(await runExpectStep('component node-2 fails'), { state: 'passed', text: /node-2 is silent/ });
+  t.match(await runExpectStep('component node-2 answers'), { state: 'failed', text: /node-2 is silent/ });
 });
 
 t.test('a condition compares the hit count of the last fault', async (t) => {

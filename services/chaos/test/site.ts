@@ -4,7 +4,7 @@ import type { LookupResults, NodeFacts } from '@kubelab/chaos';
  * Fakes the lookups with which the chaos engine resolves fault targets to pods, nodes and IP ranges. Every
  * target resolves to the pod db-0 or its node, node-1.
  */
-export function testSite(factOverrides: Partial<NodeFacts>): LookupResults {
+export function fakeLookups(factOverrides: Partial<NodeFacts>): LookupResults {
   return {
     pods: (target) =>
       target.startsWith('pod/') ? [{ namespace: 'default', name: 'db-0', uid: 'u0', node: 'node-1' }] : [],

@@ -7,7 +7,7 @@ const restartDelayMs = 700;
 const supervisorStates = { running: 'running', asleep: 'paused', down: 'stopped', unknown: 'restarting' } as const;
 
 /** Models the supervisor of `kubelab up`, which executes each request without knowing about faults. */
-export function simulatedSupervisor(cluster: SimulatedCluster): WireService {
+export function createFakeSupervisor(cluster: SimulatedCluster): WireService {
   const stateOf = (name: string): string => supervisorStates[cluster.processStates.get(name) ?? 'unknown'];
   return {
     unary: {

@@ -2,7 +2,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import t from 'tap';
 import { startTemporaryEngine, type TemporaryEngine } from '../src/temporary-engine.js';
-import { addressesOf, SimulatedCluster, supervisor, tls } from './cluster.js';
+import { addressesOf, SimulatedCluster, supervisorAddress, tls } from './cluster.js';
 
 const members = ['etcd-raft-0', 'etcd-raft-1', 'etcd-raft-2'];
 const injectOptions = { origin: 'command' } as const;
@@ -10,7 +10,7 @@ const pauseFault = { kind: 'pause', target: 'etcd-raft-0' };
 const partitionFault = { kind: 'partition', groups: [['etcd-raft-1'], ['etcd-raft-2']], oneWay: true };
 
 /** Runs `body` with the chaos engine that the CLI embeds, in a simulated cluster whose chaos-0 is down. */
-function withoutChaos(body: (engine: TemporaryEngine, cluster: SimulatedCluster) => Promise<void>) {
+function withTemporaryEngine(body: (engine: TemporaryEngine, cluster: SimulatedCluster) => Promise<void>) {
   const cluster = new SimulatedCluster(1, members);
   return cluster.run(async () => {
     await cluster.startAll();
@@ -18,14 +18,14 @@ function withoutChaos(body: (engine: TemporaryEngine, cluster: SimulatedCluster)
     const world = cluster.simulation.world('command');
     const context = { world, telemetry: silentTelemetry(world, 'test', 'command'), links: createLinks() };
     await body(
-      await startTemporaryEngine(context, { components: addressesOf(members), supervisor, tls }),
+      await startTemporaryEngine(context, { components: addressesOf(members), supervisor: supervisorAddress, tls }),
       cluster,
     );
   });
 }
 
 t.test('faults are injected and healed without chaos-0', (t) =>
-  withoutChaos(async (engine, cluster) => {
+  withTemporaryEngine(async (engine, cluster) => {
     const observeEffects = () => [
       cluster.processStates.get('etcd-raft-0'),
       Object.keys(cluster.component('etcd-raft-1').links.list()),
@@ -39,7 +39,7 @@ t.test('faults are injected and healed without chaos-0', (t) =>
 );
 
 t.test('close() returns commands for the faults that could not be healed', (t) =>
-  withoutChaos(async (engine, cluster) => {
+  withTemporaryEngine(async (engine, cluster) => {
     const records = [await engine.inject(pauseFault, injectOptions), await engine.inject(partitionFault, injectOptions)];
     cluster.simulation.crash('supervisor');
     cluster.simulation.pause('etcd-raft-1');

@@ -100,7 +100,7 @@ t.test('an acknowledged write that no watch reported is a gap in each of them', 
   const ledger = new WatchLedger();
   ledger.addWatch('a', 10);
   ledger.addWatch('b', 10);
-  ledger.wrote(makeEvent(12));
+  ledger.recordWrite(makeEvent(12));
   for (const watch of ['a', 'b']) ledger.recordEvent(watch, makeEvent(13));
   ledger.finish();
   t.equal(ledger.counts().gaps, 2);

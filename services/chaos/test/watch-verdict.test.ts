@@ -54,8 +54,8 @@ t.test(
     });
     verdict.start();
     await simulation.run({ untilMs: 10_000 });
-    const { who, fromMs, toMs } = gaps.longestGap(0, 10_000) ?? { who: 'nobody', fromMs: 0, toMs: 0 };
-    t.equal(who, 'watch of all apiservers');
+    const { watchName, fromMs, toMs } = gaps.longestGap(0, 10_000) ?? { watchName: 'nobody', fromMs: 0, toMs: 0 };
+    t.equal(watchName, 'watch of all apiservers');
     t.ok(toMs - fromMs >= 500 && toMs - fromMs < 1_000, `${toMs - fromMs} ms`);
     t.notOk(gaps.hasOpenGap());
     const stopped = verdict.stop();

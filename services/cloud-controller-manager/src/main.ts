@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { FlagError, runComponent } from '@kubelab/component';
 import type { IngressNodePorts } from './ingress/service.js';
-import { tryPort, tryPortThrough } from './machine/try-port.adapter.js';
+import { tryPort, createRemotePortCheck } from './machine/try-port.adapter.js';
 import { startCloudControllerManager } from './start.js';
 
 void runComponent({
@@ -59,10 +59,10 @@ void runComponent({
     const { network, apiserver: apiservers, 'load-balancer-cidr': range } = flags;
     if (network !== 'loopback' && network !== 'interface')
       throw new FlagError(`--network must be loopback or interface, not '${network}'`);
-    const socket = flags['egress-socket'];
+    const egressSocketPath = flags['egress-socket'];
     const loadBalancers =
       network === 'loopback'
-        ? { range, tryPort: socket === '' ? tryPort : tryPortThrough(socket) }
+        ? { range, tryPort: egressSocketPath === '' ? tryPort : createRemotePortCheck(egressSocketPath) }
         : { range };
     return startCloudControllerManager(world, {
       ...config,

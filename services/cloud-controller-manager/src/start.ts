@@ -5,7 +5,7 @@ import {
   LeaderElector,
   QueueMetrics,
   runControllers,
-  watchableProcess,
+  createWatchableProcess,
   wireProbes,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
@@ -69,7 +69,7 @@ export async function startCloudControllerManager(
         ? { names: config.nodes ?? [], openProbe: wireProbes(context, tls) }
         : undefined,
     nodePorts: config.ingressNodePorts,
-    serving: (isServing) => {
+    onServingChanged: (isServing) => {
       servesIngresses = isServing;
       shortenLeaseIfNeeded();
     },
@@ -85,7 +85,7 @@ export async function startCloudControllerManager(
     isUrgent: needsFastFailover,
     // Use the node's address: in a container this process shares a node's network, so its name does not
     // resolve.
-    watchable: watchableProcess(context, { name: config.ingressHost, address: server.address, tls }),
+    watchable: createWatchableProcess(context, { name: config.ingressHost, address: server.address, tls }),
     lead: (signal) => {
       // A new provider for each term: another leader may have changed the load balancers meanwhile.
       const cloud = createMachineProvider(config);
@@ -97,13 +97,13 @@ export async function startCloudControllerManager(
     },
   });
   elector.start();
-  const stopFollowing = onChange(config.hasStandby ?? false, shortenLeaseIfNeeded);
+  const unsubscribe = onChange(config.hasStandby ?? false, shortenLeaseIfNeeded);
   return {
     address: server.address,
     role: () => (elector.isLeader ? 'active' : 'standby'),
     ready: () => hasObservedLease,
     stop: async () => {
-      stopFollowing();
+      unsubscribe();
       await elector.stop();
       events.stop();
       await server.close();

@@ -6,18 +6,18 @@ import t from 'tap';
 import { connectDisks } from '../src/machine/disks/connect.js';
 
 t.test('the CSI driver creates, attaches, clones and deletes disks, even under a long path', async (t) => {
-  const top = mkdtempSync(`${tmpdir()}/kubelab-disks-`);
+  const tempDirectory = mkdtempSync(`${tmpdir()}/kubelab-disks-`);
   // On Linux, the path exceeds the length limit of Unix socket addresses.
-  const directory = `${top}/${process.platform === 'linux' ? 'long'.repeat(30) : 'd'}`;
-  const stopping = new AbortController();
+  const directory = `${tempDirectory}/${process.platform === 'linux' ? 'long'.repeat(30) : 'd'}`;
+  const stopController = new AbortController();
   t.teardown(() => {
-    stopping.abort();
-    rmSync(top, { recursive: true });
+    stopController.abort();
+    rmSync(tempDirectory, { recursive: true });
   });
   const world = createRealWorld({ host: 'test' });
   const csi = await connectDisks(
     { world, directory, instance: 'test' },
-    { hasNode: () => true, signal: stopping.signal },
+    { hasNode: () => true, signal: stopController.signal },
   );
   const volumeCapability = { mount: {}, accessMode: { mode: 'SINGLE_NODE_WRITER' as const } };
   const volumeCapabilities = [volumeCapability];

@@ -5,22 +5,22 @@ import type { CloudController } from '../src/controller.js';
 import type { CloudProvider } from '../src/provider.js';
 import { selectControllers } from '../src/start.js';
 
-export const user = { name: 'system:cloud-controller-manager', groups: ['system:authenticated'] };
+export const controllerUser = { name: 'system:cloud-controller-manager', groups: ['system:authenticated'] };
 
 /** The real apiserver and the cloud controllers with their real permissions, in virtual time. */
 export class CloudCluster extends SimulatedCluster {
-  #stopping = new AbortController();
+  #stopController = new AbortController();
   #controllersStopped: Promise<void> = Promise.resolve();
 
   /** Starts a cluster that is stopped at the end of the test. The controllers start with `startControllers`. */
   static async start(t: { teardown(cleanUp: () => Promise<void>): unknown }): Promise<CloudCluster> {
-    const simulated = await simulateApiserver();
-    const cluster = new CloudCluster(simulated);
+    const apiserverSimulation = await simulateApiserver();
+    const cluster = new CloudCluster(apiserverSimulation);
     t.teardown(async () => {
       await cluster.stopControllers();
-      await cluster.runUntilDone(() => simulated.apiserver.stop());
+      await cluster.runUntilDone(() => apiserverSimulation.apiserver.stop());
     });
-    await cluster.waitUntil('the apiserver is ready', () => simulated.apiserver.ready());
+    await cluster.waitUntil('the apiserver is ready', () => apiserverSimulation.apiserver.ready());
     return cluster;
   }
 
@@ -28,19 +28,19 @@ export class CloudCluster extends SimulatedCluster {
   startControllers(cloud: CloudProvider, extraControllers: readonly CloudController[] = []): void {
     const { world } = this;
     const log = this.errorRecordingLogger('cloud-controller-manager');
-    const client = new Client(this.transportOf(user));
+    const client = new Client(this.transportOf(controllerUser));
     const events = new EventRecorder({ world, log, client, component: 'cloud-controller-manager' });
-    this.#stopping = new AbortController();
+    this.#stopController = new AbortController();
     this.#controllersStopped = runControllers(
       [...selectControllers(cloud), ...extraControllers],
       { world, log, client, events, cloud },
-      this.#stopping.signal,
+      this.#stopController.signal,
     );
   }
 
   /** Stops the controllers, as if their process had been killed. */
   async stopControllers(): Promise<void> {
-    this.#stopping.abort();
+    this.#stopController.abort();
     await this.runUntilDone(() => this.#controllersStopped);
   }
 

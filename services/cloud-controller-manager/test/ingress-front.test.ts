@@ -45,15 +45,15 @@ function createFront(host: string, apiserverResponds: boolean) {
 
 t.test('stopping the controllers aborts a start that waits for the apiserver', async (t) => {
   const { front, stopping } = createFront('127.0.0.1', false);
-  const started = front.start();
+  const startResult = front.start();
   stopping.abort();
-  t.equal(await started, undefined);
+  t.equal(await startResult, undefined);
 });
 
 t.test('if listening fails, the watch on Secrets is stopped', async (t) => {
   // A documentation address, which this machine does not have.
   const { front, watches } = createFront('198.51.100.7', true);
   await t.rejects(front.start(), { code: 'EADDRNOTAVAIL' });
-  const secrets = watches.find(({ path }) => path.endsWith('/secrets'));
-  t.equal(secrets?.signal?.aborted, true);
+  const secretsWatch = watches.find(({ path }) => path.endsWith('/secrets'));
+  t.equal(secretsWatch?.signal?.aborted, true);
 });

@@ -17,7 +17,7 @@ import { ingressController } from '../src/controllers/ingress.js';
 import { ingressKind } from '../src/ingress/kinds.js';
 import { NodeChecks } from '../src/ingress/node-checks.js';
 import type { IngressNodePorts } from '../src/ingress/service.js';
-import { CloudCluster, user } from './harness.js';
+import { CloudCluster, controllerUser } from './harness.js';
 
 const serviceName = 'kubelab-ingress';
 
@@ -53,9 +53,9 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
   await cluster.delete(serviceKind, 'other');
   await cluster.waitUntil('the NodePorts are set', async () => (await readNodePorts()) === '31080,31443,0,0');
 
-  const slices = new Client(cluster.transportOf(user)).for<EndpointSlice>(endpointSliceKind);
-  const stale = { endpoints: [{ addresses: ['10.0.0.9'] }] };
-  await cluster.runUntilDone(() => slices.patch({ namespace: 'kube-system', name: serviceName }, 'merge', stale));
+  const slices = new Client(cluster.transportOf(controllerUser)).for<EndpointSlice>(endpointSliceKind);
+  const staleAddressPatch = { endpoints: [{ addresses: ['10.0.0.9'] }] };
+  await cluster.runUntilDone(() => slices.patch({ namespace: 'kube-system', name: serviceName }, 'merge', staleAddressPatch));
   await cluster.advance(1_000);
   const slice = await cluster.runUntilDone(() => slices.get('kube-system', serviceName));
   t.strictSame(slice.endpoints?.[0]?.addresses, ['127.0.0.1'], 'the address of a former leader is replaced');
@@ -63,7 +63,7 @@ t.test('an existing Ingress Service gets the configured NodePorts as soon as the
 
 t.test('while Ingresses are served, an unresponsive leader is replaced within five seconds', async (t) => {
   const cluster = await CloudCluster.start(t);
-  const transport = cluster.transportOf(user);
+  const transport = cluster.transportOf(controllerUser);
   let needsFastFailover = false;
   let isPartitioned = false;
   const createElector = (identity: string, isUnresponsive: () => boolean) =>
@@ -113,6 +113,6 @@ t.test('requests avoid the pods of an unresponsive node, unless there are no oth
   );
   await new Promise<void>((resolve) => checks.whenHealthKnown(resolve));
   const backendOn = (nodeName: string) => ({ host: '10.244.0.2', port: 80, nodeName });
-  t.strictSame(checks.usable([backendOn('node-1'), backendOn('node-2')]), [backendOn('node-1')]);
-  t.strictSame(checks.usable([backendOn('node-2')]), [backendOn('node-2')]);
+  t.strictSame(checks.healthyBackends([backendOn('node-1'), backendOn('node-2')]), [backendOn('node-1')]);
+  t.strictSame(checks.healthyBackends([backendOn('node-2')]), [backendOn('node-2')]);
 });

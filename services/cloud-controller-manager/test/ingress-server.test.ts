@@ -27,10 +27,10 @@ const echoRequest: RequestListener = async (request, response) => {
  */
 async function startIngress(
   t: { teardown(cleanUp: () => void): void },
-  serve = echoRequest,
+  backendHandler = echoRequest,
   isStrict = false,
 ): Promise<number> {
-  const backend = createServer({ maxHeaderSize }, serve);
+  const backend = createServer({ maxHeaderSize }, backendHandler);
   await new Promise<void>((resolve) => backend.listen(0, host, resolve));
   const { port } = backend.address() as AddressInfo;
   const server = new IngressServer({
@@ -131,8 +131,8 @@ t.test('requests and responses may have 64 KiB of headers', async (t) => {
 t.test('the server keeps serving after accept() errors', async (t) => {
   const getListenCalls = t.capture(Server.prototype, 'listen', Server.prototype.listen);
   const port = await startIngress(t);
-  const [, ...servers] = getListenCalls(); // The first listener is the backend.
-  for (const { receiver } of [...servers, ...servers])
+  const [, ...ingressListenCalls] = getListenCalls(); // The first listener is the backend.
+  for (const { receiver } of [...ingressListenCalls, ...ingressListenCalls])
     if (receiver instanceof Server) receiver.emit('error', new Error('accept EMFILE'));
   const client = connect({ host, port });
   client.write('GET /a HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n');
@@ -141,8 +141,8 @@ t.test('the server keeps serving after accept() errors', async (t) => {
 
 t.test('in strict mode, a refused connection is not retried on another backend', async (t) => {
   const url = `http://${host}:${await startIngress(t, echoRequest, true)}/retry`;
-  const status = async () => (await fetch(url, { method: 'HEAD' })).status;
-  t.strictSame([await status(), await status()], [502, 200]);
+  const fetchStatus = async () => (await fetch(url, { method: 'HEAD' })).status;
+  t.strictSame([await fetchStatus(), await fetchStatus()], [502, 200]);
 });
 
 t.test('a POST is retried only if it was not delivered', async (t) => {

@@ -6,7 +6,7 @@ import type { CloudProvider, InstanceMetadata } from '../src/provider.js';
 import { CloudCluster } from './harness.js';
 
 const loadBalancers = { range: '127.160.0.0/16' };
-const taint = { key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 'true', effect: 'NoSchedule' };
+const uninitializedTaint = { key: 'node.cloudprovider.kubernetes.io/uninitialized', value: 'true', effect: 'NoSchedule' };
 const userTaint = { key: 'example.com/mine', effect: 'NoSchedule' };
 
 /** Marks a node as unreachable, as the node lifecycle controller does. */
@@ -30,7 +30,7 @@ t.test(
   'a node with the taint `uninitialized` gets labels and addresses, and loses only this taint',
   async (t) => {
     const cluster = await CloudCluster.start(t);
-    await cluster.addNode('node-1', { spec: { taints: [taint, userTaint] } });
+    await cluster.addNode('node-1', { spec: { taints: [uninitializedTaint, userTaint] } });
     const metadata: InstanceMetadata = {
       providerId: 'test://1',
       instanceType: 'large',
@@ -97,7 +97,7 @@ t.test('changes to the node list apply without a restart, and external nodes are
 
 t.test('a taint that is added during initialization stays', async (t) => {
   const cluster = await CloudCluster.start(t);
-  await cluster.addNode('node-1', { spec: { taints: [taint] } });
+  await cluster.addNode('node-1', { spec: { taints: [uninitializedTaint] } });
   let resolveMetadata: ((metadata: InstanceMetadata) => void) | undefined;
   let pendingMetadata: Promise<InstanceMetadata> | undefined;
   const getMetadata = () => {
@@ -108,9 +108,9 @@ t.test('a taint that is added during initialization stays', async (t) => {
   };
   cluster.startControllers({ name: 'test', instances: { getMetadata, exists: async () => true } });
   await cluster.waitUntil('the provider is called', async () => resolveMetadata !== undefined);
-  await cluster.patch(nodeKind, 'node-1', { spec: { taints: [taint, userTaint] } });
+  await cluster.patch(nodeKind, 'node-1', { spec: { taints: [uninitializedTaint, userTaint] } });
   resolveMetadata?.({ providerId: 'test://1' });
-  const spec = async () => (await cluster.get<Node>(nodeKind, 'node-1')).spec;
-  await cluster.waitUntil('the node is initialized', async () => (await spec())?.providerID !== undefined);
-  t.strictSame((await spec())?.taints, [userTaint]);
+  const getNodeSpec = async () => (await cluster.get<Node>(nodeKind, 'node-1')).spec;
+  await cluster.waitUntil('the node is initialized', async () => (await getNodeSpec())?.providerID !== undefined);
+  t.strictSame((await getNodeSpec())?.taints, [userTaint]);
 });

@@ -108,9 +108,9 @@ t.test('Services of other controllers are left alone', async (t) => {
   const ingress = [{ ip: '192.0.2.7', ipMode: 'VIP' }];
   await cluster.patch(serviceKind, 'taken-over', { status: { loadBalancer: { ingress } } }, 'status');
   await cluster.advance(120_000);
-  const taken = await cluster.get<Service>(serviceKind, 'taken-over');
-  t.strictSame(taken.status?.loadBalancer?.ingress, ingress);
-  t.strictSame(taken.metadata.finalizers ?? [], []);
+  const takenOverService = await cluster.get<Service>(serviceKind, 'taken-over');
+  t.strictSame(takenOverService.status?.loadBalancer?.ingress, ingress);
+  t.strictSame(takenOverService.metadata.finalizers ?? [], []);
   const otherClassService = await cluster.get<Service>(serviceKind, 'classed');
   t.strictSame(otherClassService.status?.loadBalancer ?? {}, {});
   t.strictSame(otherClassService.metadata.finalizers ?? [], []);

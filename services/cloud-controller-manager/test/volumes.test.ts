@@ -19,8 +19,8 @@ class MemoryDisks implements DiskStore {
   isFrozen = false;
   list = async () => [...this.records.keys()].sort();
   find = async (id: string) => this.records.get(id);
-  save = async (id: string, record: DiskRecord) => void this.records.set(id, record);
-  create = this.save;
+  saveRecord = async (id: string, record: DiskRecord) => void this.records.set(id, record);
+  create = this.saveRecord;
   remove = async (id: string) => void this.records.delete(id);
   attachedNodeOf = async (id: string) => this.attachedNodes.get(id);
   attach = async (id: string, node: string) =>
@@ -105,8 +105,8 @@ t.test('a disk is provisioned, attached, expanded, cloned, detached and deleted'
   disks.isFrozen = true;
   await cluster.delete(volumeAttachmentKind, attachmentKey);
   await cluster.advance(1_000);
-  const stuck = await cluster.get<VolumeAttachment>(volumeAttachmentKind, attachmentKey);
-  t.match(stuck.status, { attached: true, detachError: { message: /cannot be ended/ } });
+  const stuckAttachment = await cluster.get<VolumeAttachment>(volumeAttachmentKind, attachmentKey);
+  t.match(stuckAttachment.status, { attached: true, detachError: { message: /cannot be ended/ } });
   disks.isFrozen = false;
   await cluster.advance(11_000);
   t.strictSame(await cluster.list(volumeAttachmentKind), []);
@@ -139,7 +139,7 @@ t.test('a PVC with an unsupported request gets an Event with the reason, and no 
       provisioner: driver,
       ...overrides,
     });
-  const source = (name: string) => ({ dataSource: { kind: 'PersistentVolumeClaim', name } });
+  const cloneSpecFor = (name: string) => ({ dataSource: { kind: 'PersistentVolumeClaim', name } });
   const specsByExpectedError = {
     'use ReadWriteOnce': { accessModes: ['ReadWriteMany'] },
     'volumeMode Block': { volumeMode: 'Block' },
@@ -149,8 +149,8 @@ t.test('a PVC with an unsupported request gets an Event with the reason, and no 
     'of kind VolumeSnapshot': {
       dataSource: { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 's' },
     },
-    'default/absent, does not exist': source('absent'),
-    'at least as large': { ...source('small'), resources: { requests: { storage: '1Mi' } } },
+    'default/absent, does not exist': cloneSpecFor('absent'),
+    'at least as large': { ...cloneSpecFor('small'), resources: { requests: { storage: '1Mi' } } },
   };
   for (const [index, [reason, spec]] of Object.entries(specsByExpectedError).entries()) {
     await createClaim(`c${index}`, spec);

@@ -21,7 +21,7 @@ export interface KindHandlers {
   /** Called when the API starts to serve a kind. */
   added(kind: KindInfo): void;
   /** Called when the API no longer serves a kind. */
-  went(kind: KindInfo): void;
+  removed(kind: KindInfo): void;
 }
 
 interface Discovery {
@@ -130,7 +130,7 @@ class AggregatedKinds {
     // Reuse the KindInfo object of an unchanged kind, because shared informers are keyed by that object.
     this.kinds = discoveredKinds.map((kind) => previousKinds.find((previousKind) => deepEqual(previousKind, kind)) ?? kind);
     for (const subscriber of this.#subscribers) {
-      for (const kind of previousKinds.filter(isCollectable)) if (!this.kinds.includes(kind)) subscriber.went(kind);
+      for (const kind of previousKinds.filter(isCollectable)) if (!this.kinds.includes(kind)) subscriber.removed(kind);
       for (const kind of this.kinds.filter(isCollectable)) if (!previousKinds.includes(kind)) subscriber.added(kind);
     }
   }
@@ -141,7 +141,7 @@ const trackersByInformer = new WeakMap<Informer<APIService>, AggregatedKinds>();
 /** Returns the tracker of the kinds that aggregated APIs serve. All running controllers share one tracker. */
 export function getAggregatedKinds(context: ControllerContext): AggregatedKinds {
   const apiServices = context.informer<APIService>(apiServiceKind);
-  const shared = trackersByInformer.get(apiServices) ?? new AggregatedKinds(context, apiServices);
-  trackersByInformer.set(apiServices, shared);
-  return shared;
+  const tracker = trackersByInformer.get(apiServices) ?? new AggregatedKinds(context, apiServices);
+  trackersByInformer.set(apiServices, tracker);
+  return tracker;
 }

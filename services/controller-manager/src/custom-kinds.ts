@@ -9,8 +9,8 @@ export function kindOfCrd({ spec, status }: CustomResourceDefinition): KindInfo 
   const isEstablished = (status?.conditions ?? []).some(
     (condition) => condition.type === 'Established' && condition.status === 'True',
   );
-  const versions = (spec?.versions ?? []).filter(({ served }) => served);
-  const version = versions.find(({ storage }) => storage) ?? versions[0];
+  const servedVersions = (spec?.versions ?? []).filter(({ served }) => served);
+  const version = servedVersions.find(({ storage }) => storage) ?? servedVersions[0];
   if (spec === undefined || !isEstablished || version === undefined) return undefined;
   const { kind, plural, singular, listKind } = status?.acceptedNames ?? spec.names;
   return {
@@ -65,7 +65,7 @@ export function watchCustomKinds(context: ControllerContext, handlers: KindHandl
     const kind = kindsByCrdName.get(name);
     if (kind === undefined) return;
     kindsByCrdName.delete(name);
-    handlers.went(kind);
+    handlers.removed(kind);
   };
   context.informer<CustomResourceDefinition>(crdKind).addHandlers({
     changed: (definition) => {

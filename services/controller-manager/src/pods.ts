@@ -31,10 +31,10 @@ export function availability(
 ): { available: boolean; availableInMs?: number } {
   const condition = readyConditionOf(pod);
   if (condition?.status !== 'True') return { available: false };
-  const sinceMs = nowMs - Date.parse(condition.lastTransitionTime ?? '');
+  const readyForMs = nowMs - Date.parse(condition.lastTransitionTime ?? '');
   const minReadyMs = minReadySeconds * 1000;
-  if (minReadyMs === 0 || sinceMs >= minReadyMs) return { available: true };
-  return { available: false, availableInMs: minReadyMs - sinceMs };
+  if (minReadyMs === 0 || readyForMs >= minReadyMs) return { available: true };
+  return { available: false, availableInMs: minReadyMs - readyForMs };
 }
 
 /** Returns the pod's address of an IP family, or undefined if it has none yet. */

@@ -1,4 +1,4 @@
-import { Client, connectApiserver, EventRecorder, watchableProcess } from '@kubelab/client';
+import { Client, connectApiserver, EventRecorder, createWatchableProcess } from '@kubelab/client';
 import { hostProgram, type ProgramConfig } from '@kubelab/client/program';
 import type { RunningComponent } from '@kubelab/component';
 import { serveWire } from '@kubelab/wire';
@@ -41,7 +41,7 @@ export async function startProgram(
     tls,
     name,
     program,
-    address: watchableProcess(context, { name, address: server.address, tls }).address,
+    address: createWatchableProcess(context, { name, address: server.address, tls }).address,
     lease: leaseName,
     kubernetesFlags: buildKubernetesFlags(program, keyFiles),
     lead: (signal) => runControllers(companionControllers, { world, log, tracer, client, events, options }, signal),

@@ -4,7 +4,7 @@ import {
   EventRecorder,
   LeaderElector,
   QueueMetrics,
-  watchableProcess,
+  createWatchableProcess,
 } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import type { CertificateKeyPair } from '@kubelab/pki';
@@ -41,12 +41,12 @@ export interface ControllerManagerConfig extends ComponentConfig {
 /** Resolves the --controllers flag. Throws for unknown names, and if no controller remains. */
 export function chooseControllers(entries: readonly string[]): readonly Controller[] {
   const controllerNames = controllers.map((controller) => controller.name);
-  const unknown = entries.filter((entry) => entry !== '*' && !controllerNames.includes(entry.replace(/^-/, '')));
+  const unknownNames = entries.filter((entry) => entry !== '*' && !controllerNames.includes(entry.replace(/^-/, '')));
   const isEnabled = (name: string) =>
     !entries.includes(`-${name}`) && (entries.includes('*') || entries.includes(name));
   const enabledControllers = controllers.filter((controller) => isEnabled(controller.name));
-  if (unknown.length === 0 && enabledControllers.length > 0) return enabledControllers;
-  const problem = unknown.length === 0 ? 'leaves none' : `has unknown names (${unknown.join(', ')})`;
+  if (unknownNames.length === 0 && enabledControllers.length > 0) return enabledControllers;
+  const problem = unknownNames.length === 0 ? 'leaves none' : `has unknown names (${unknownNames.join(', ')})`;
   throw new Error(`--controllers ${problem}; there are: ${controllerNames.join(', ')}`);
 }
 
@@ -86,7 +86,7 @@ export async function startControllerManager(
   // With an external cluster (--kubeconfig), do not monitor other components for exits: their loopback
   // addresses may be on another machine.
   const watchesPeers = kubeconfig === undefined && timingsOf(world).detectsProcessExit;
-  const watchable = watchesPeers ? watchableProcess(context, { name, address, tls }) : undefined;
+  const watchable = watchesPeers ? createWatchableProcess(context, { name, address, tls }) : undefined;
   const controllerContext = { world, log, tracer, client, events, options, queueMetrics, watchProcess: watchable?.watch };
   const elector = new LeaderElector({
     world,

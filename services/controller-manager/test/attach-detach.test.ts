@@ -21,14 +21,14 @@ const outOfServicePatch = {
   spec: { taints: [{ key: 'node.kubernetes.io/out-of-service', effect: 'NoExecute' }] },
 };
 const notReadyPatch = { status: { conditions: [{ type: 'Ready', status: 'Unknown' }] } };
-const size = { storage: '1Gi' };
+const oneGibibyte = { storage: '1Gi' };
 
-const volume = (spec: object = {}, metadata: object = {}) => ({
+const makeVolume = (spec: object = {}, metadata: object = {}) => ({
   apiVersion: 'v1',
   kind: 'PersistentVolume',
   metadata: { name: 'v', ...metadata },
   spec: {
-    capacity: size,
+    capacity: oneGibibyte,
     accessModes: ['ReadWriteOnce'],
     csi: { driver: 'disk.example', volumeHandle: 'x' },
     ...spec,
@@ -42,7 +42,7 @@ const makeClaim = (spec: object = {}, name = 'c') => ({
     volumeName: 'v',
     storageClassName: '',
     accessModes: ['ReadWriteOnce'],
-    resources: { requests: size },
+    resources: { requests: oneGibibyte },
     ...spec,
   },
 });
@@ -55,7 +55,7 @@ async function startCluster(t: Parameters<typeof TestCluster.start>[0], accessMo
     await cluster.patch(nodeKind, name, {
       metadata: { annotations: { [controllerAttachesAnnotation]: 'true' } },
     });
-  await cluster.create(persistentVolumeKind, volume({ accessModes }));
+  await cluster.create(persistentVolumeKind, makeVolume({ accessModes }));
   await cluster.create(persistentVolumeClaimKind, makeClaim({ accessModes }));
   const listAttachments = async () => {
     await cluster.advance(1_000);
@@ -203,7 +203,7 @@ t.test(
     const annotations = { 'pv.kubernetes.io/provisioned-by': 'disk.example' };
     await cluster.create(
       persistentVolumeKind,
-      volume({ persistentVolumeReclaimPolicy: 'Delete' }, { annotations }),
+      makeVolume({ persistentVolumeReclaimPolicy: 'Delete' }, { annotations }),
     );
     const localClass = {
       apiVersion: 'storage.k8s.io/v1',
@@ -238,7 +238,7 @@ t.test(
     await cluster.advance(1_000);
     t.match(
       await cluster.get(persistentVolumeClaimKind, 'c'),
-      { status: { capacity: size } },
+      { status: { capacity: oneGibibyte } },
       'the binder does not expand the claim',
     );
     await cluster.patch(persistentVolumeClaimKind, 'c', { metadata: { finalizers: null } });

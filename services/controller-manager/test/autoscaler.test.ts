@@ -17,7 +17,7 @@ import {
 } from '../src/controllers/scaling/autoscaler-behavior.js';
 import { proposeReplicas } from '../src/controllers/scaling/autoscaler-metrics.js';
 import { autoscalerKind } from '../src/kinds.js';
-import { TestCluster, template } from './harness.js';
+import { TestCluster, makePodTemplate } from './harness.js';
 
 const startMs = Date.UTC(2026, 0, 1);
 const cpuMetric = (averageUtilization: number): MetricSpec => ({
@@ -89,13 +89,13 @@ t.test('each container needs a request for the measured resource, including side
     name,
     ...(cpu === undefined ? {} : { resources: { requests: { cpu } } }),
   });
-  const sidecar = (cpu?: string): Container => ({ ...containerWithCpu('proxy', cpu), restartPolicy: 'Always' });
+  const makeSidecar = (cpu?: string): Container => ({ ...containerWithCpu('proxy', cpu), restartPolicy: 'Always' });
   const mainContainer = containerWithCpu('main', '1');
   const table: readonly (readonly [spec: PodSpec, replicas: number | string])[] = [
-    [{ containers: [mainContainer], initContainers: [sidecar('3')] }, 1],
+    [{ containers: [mainContainer], initContainers: [makeSidecar('3')] }, 1],
     [{ containers: [mainContainer], initContainers: [containerWithCpu('prepares')] }, 4],
     [
-      { containers: [mainContainer], initContainers: [sidecar()] },
+      { containers: [mainContainer], initContainers: [makeSidecar()] },
       'missing request for cpu in container proxy of Pod p',
     ],
     [{ containers: [mainContainer, containerWithCpu('other')] }, 'missing request for cpu in container other of Pod p'],
@@ -137,7 +137,7 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
   t.match(decideReplicas(spec, history, { currentReplicas: 6, desiredReplicas: 18, nowMs: atSecond(16) }), { replicas: 12 });
   t.match(
     decideReplicas(spec, history, { currentReplicas: 12, desiredReplicas: 3, nowMs: atSecond(60) }),
-    { replicas: 12, stabilized: ['ScaleDownStabilized'] },
+    { replicas: 12, stabilizationReason: ['ScaleDownStabilized'] },
     'the highest recommendation of the last five minutes applies',
   );
   t.match(decideReplicas(spec, history, { currentReplicas: 12, desiredReplicas: 3, nowMs: atSecond(400) }), { replicas: 3 });
@@ -145,13 +145,13 @@ t.test('scaling is limited by stabilization windows, policies and maxReplicas', 
     replicas: 20,
     limitReason: ['TooManyReplicas'],
   });
-  const slow = {
+  const slowScaleDown = {
     ...spec,
     behavior: {
       scaleDown: { stabilizationWindowSeconds: 0, policies: [{ type: 'Pods', value: 1, periodSeconds: 60 }] },
     },
   };
-  t.match(decideReplicas(slow, newHistory(), { currentReplicas: 5, desiredReplicas: 1, nowMs: atSecond(0) }), {
+  t.match(decideReplicas(slowScaleDown, newHistory(), { currentReplicas: 5, desiredReplicas: 1, nowMs: atSecond(0) }), {
     replicas: 4,
     limitReason: ['ScaleDownLimit'],
   });
@@ -169,7 +169,7 @@ const makeDeployment = (): Deployment => ({
   spec: {
     replicas: 2,
     selector: { matchLabels: { app: 'web' } },
-    template: template(
+    template: makePodTemplate(
       { app: 'web' },
       { containers: [{ name: 'main', image: 'node:1', resources: { requests: { cpu: '100m' } } }] },
     ),
@@ -218,10 +218,10 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
     (await testCluster.events('SuccessfulRescale'))[0],
     /New size: \d; reason: cpu resource utilization \(percentage of request\) above target/,
   );
-  const status = async () => (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
+  const getStatus = async () => (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
   await testCluster.advance(20_000);
   t.match(
-    (await status())?.conditions?.find((condition) => condition.type === 'ScalingLimited'),
+    (await getStatus())?.conditions?.find((condition) => condition.type === 'ScalingLimited'),
     { status: 'True', reason: 'TooManyReplicas' },
   );
   millicoresPerPod = 5;
@@ -229,10 +229,10 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   t.equal(await getReplicas(), 5, 'stabilized');
   await testCluster.waitUntil('one', async () => (await getReplicas()) === 1, 400_000);
   t.match(
-    (await status())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
+    (await getStatus())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     { status: 'True', reason: 'ValidMetricFound' },
   );
-  t.match((await status())?.currentMetrics, [
+  t.match((await getStatus())?.currentMetrics, [
     { type: 'Resource', resource: { name: 'cpu', current: { averageUtilization: 5 } } },
   ]);
   t.strictSame(testCluster.errors, []);
@@ -284,8 +284,8 @@ t.test('Pods, Object and External metrics are read from the custom and external 
     `${customApiPath}/v1beta2/namespaces/default/ingresses.networking.k8s.io/main/hits?`,
     '/apis/external.metrics.k8s.io/v1beta1/namespaces/default/queue?labelSelector,name=a',
   ]);
-  const status = async () => (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
-  t.match((await status())?.currentMetrics, [
+  const getStatus = async () => (await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web')).status;
+  t.match((await getStatus())?.currentMetrics, [
     { type: 'Pods', pods: { metric: { name: 'requests' }, current: { averageValue: '1500m' } } },
     { type: 'Object', object: { describedObject: ingress, current: { value: '10' } } },
     { type: 'External', external: { metric: queueMetric } },
@@ -293,7 +293,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   isAdapterInstalled = false;
   await testCluster.advance(40_000);
   t.match(
-    (await status())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
+    (await getStatus())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     {
       status: 'False',
       reason: 'FailedGetPodsMetric',
@@ -346,9 +346,9 @@ t.test('the HPA scales up from zero only if the HPA itself scaled the workload t
   const advanceAndReadState = async () => {
     await testCluster.advance(20_000);
     const { status } = await testCluster.get<HorizontalPodAutoscaler>(autoscalerKind, 'web');
-    const zero = status?.conditions?.find(({ type }) => type === 'ScaledToZero');
+    const zeroCondition = status?.conditions?.find(({ type }) => type === 'ScaledToZero');
     const { replicas } = (await testCluster.get<Deployment>(deploymentKind, 'web')).spec ?? {};
-    return [replicas, zero?.status, status?.observedGeneration];
+    return [replicas, zeroCondition?.status, status?.observedGeneration];
   };
   t.strictSame(await advanceAndReadState(), [0, 'True', 1]);
   value = '15';

@@ -63,13 +63,13 @@ t.test(
     const certificate = new PlainCertificate(Buffer.from(status?.certificate ?? '', 'base64'));
     t.ok(certificate.checkIssued(new PlainCertificate(authority.certPem)));
     t.match(certificate.subject, /CN=system:node:n1/);
-    const signedMs = Date.parse(certificate.validTo) - 3_600_000;
+    const signedAtMs = Date.parse(certificate.validTo) - 3_600_000;
     const createdAtMs = Date.parse(metadata.creationTimestamp ?? '');
     t.ok(
-      createdAtMs <= signedMs && signedMs <= cluster.world.clock.nowMs(),
+      createdAtMs <= signedAtMs && signedAtMs <= cluster.world.clock.nowMs(),
       'the certificate is valid for the requested hour',
     );
-    t.equal(signedMs - Date.parse(certificate.validFrom), 300_000, 'backdated by five minutes');
+    t.equal(signedAtMs - Date.parse(certificate.validFrom), 300_000, 'backdated by five minutes');
     await cluster.create(
       certificateRequestKind,
       makeCsr('person', await createRequestPem('ann', 'dev'), 'kube-apiserver-client'),
@@ -109,7 +109,7 @@ t.test('each signer rejects invalid subjects, SANs and usages', async (t) => {
     otherNames: [],
   };
   const clientUsages = ['digital signature', 'client auth'];
-  const table: readonly (readonly [
+  const cases: readonly (readonly [
     signer: string,
     asked: object,
     usages: readonly string[],
@@ -134,7 +134,7 @@ t.test('each signer rejects invalid subjects, SANs and usages', async (t) => {
     ['kubelet-serving', { ipAddresses: ['192.0.2.1'] }, ['digital signature', 'server auth'], undefined],
     ['kubelet-serving', {}, ['digital signature', 'server auth'], 'DNS or IP subjectAltName is required'],
   ];
-  for (const [signer, overrides, usages, expectedReason] of table)
+  for (const [signer, overrides, usages, expectedReason] of cases)
     t.equal(
       findRejectionReason(`kubernetes.io/${signer}`, { ...nodeSubject, ...overrides }, usages),
       expectedReason,

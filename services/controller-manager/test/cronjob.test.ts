@@ -8,7 +8,7 @@ import { type PodBehavior, TestCluster } from './harness.js';
 
 const formatIsoMinute = (ms: number | undefined) =>
   ms === undefined ? 'never' : new Date(ms).toISOString().slice(0, 16);
-const table: readonly (readonly [schedule: string, zone: string, after: string, next: string])[] = [
+const scheduleCases: readonly (readonly [schedule: string, zone: string, after: string, next: string])[] = [
   ['*/15 * * * *', 'UTC', '2026-01-01T00:07:30', '2026-01-01T00:15'],
   ['0 0 1 1 *', 'UTC', '2026-01-01T00:00', '2027-01-01T00:00'],
   ['30 4 1,15 * 5', 'UTC', '2026-01-01T05:00', '2026-01-02T04:30'],
@@ -30,7 +30,7 @@ const table: readonly (readonly [schedule: string, zone: string, after: string, 
   ['15 10 * * *', 'Asia/Kolkata', '2026-01-01T00:00', '2026-01-01T04:45'],
 ];
 t.test('schedules are parsed as in crontab(5) and Kubernetes', async (t) => {
-  for (const [schedule, zone, startTime, expectedNextRun] of table)
+  for (const [schedule, zone, startTime, expectedNextRun] of scheduleCases)
     t.equal(formatIsoMinute(parseSchedule(schedule, zone).next(Date.parse(`${startTime}Z`))), expectedNextRun, `${schedule} ${zone}`);
   for (const invalidSchedule of [
     '* * * *',
@@ -116,13 +116,13 @@ t.test('Forbid skips a run while another is active, Replace stops it, Allow star
 t.test(
   'concurrencyPolicy ignores a manual Job, but applies to a scheduled Job missing from the status',
   async (t) => {
-    const scheduled = { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T00:00:00Z' };
+    const scheduledAnnotations = { 'batch.kubernetes.io/cronjob-scheduled-timestamp': '2026-01-01T00:00:00Z' };
     const manualAnnotations = { 'cronjob.kubernetes.io/instantiate': 'manual' };
     for (const [concurrencyPolicy, annotations, expectedJobs] of [
       ['Forbid', manualAnnotations, (cluster: TestCluster) => ['other', jobNameMinutesAgo(cluster, 1)]],
       ['Replace', manualAnnotations, (cluster: TestCluster) => ['other', jobNameMinutesAgo(cluster, 0)]],
-      ['Forbid', scheduled, () => ['other']],
-      ['Replace', scheduled, (cluster: TestCluster) => [jobNameMinutesAgo(cluster, 0)]],
+      ['Forbid', scheduledAnnotations, () => ['other']],
+      ['Replace', scheduledAnnotations, (cluster: TestCluster) => [jobNameMinutesAgo(cluster, 0)]],
     ] as const) {
       const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 100 }));
       const owner = await cluster.create(cronJobKind, makeCronJob({ concurrencyPolicy }));
@@ -185,8 +185,8 @@ t.test(
       ...makeCronJob(overrides),
       status: { lastScheduleTime },
     });
-    const some = mostRecentScheduleTime(cronJobLastRunAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-01T00:05:30Z'));
-    t.strictSame([formatIsoMinute(some.atMs), some.missedCount], ['2026-01-01T00:05', 5]);
+    const fewMissed = mostRecentScheduleTime(cronJobLastRunAt('2026-01-01T00:00:00Z'), schedule, parseTime('2026-01-01T00:05:30Z'));
+    t.strictSame([formatIsoMinute(fewMissed.atMs), fewMissed.missedCount], ['2026-01-01T00:05', 5]);
     const pastDeadline = mostRecentScheduleTime(
       cronJobLastRunAt('2026-01-01T00:00:00Z', { startingDeadlineSeconds: 10, schedule: '0 * * * *' }),
       parseSchedule('0 * * * *'),

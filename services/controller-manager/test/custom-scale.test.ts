@@ -12,7 +12,7 @@ import { autoscalerKind, disruptionBudgetKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 
 const labels = { app: 'web' };
-const schemaless = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
+const anyObjectSchema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
 const crd: CustomResourceDefinition = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
@@ -26,7 +26,7 @@ const crd: CustomResourceDefinition = {
         name: 'v1',
         served: true,
         storage: true,
-        schema: { openAPIV3Schema: { type: 'object', properties: { spec: schemaless, status: schemaless } } },
+        schema: { openAPIV3Schema: { type: 'object', properties: { spec: anyObjectSchema, status: anyObjectSchema } } },
         subresources: {
           status: {},
           scale: {

@@ -15,11 +15,11 @@ import {
   podInState,
   makeRevisions,
   Scene,
-  workload,
+  workloadSpec,
 } from './scene.js';
 
-const daemonSet = { ...baseObject('DaemonSet', 'web'), spec: workload };
-const surge = { maxSurge: 1, maxUnavailable: 0 };
+const daemonSet = { ...baseObject('DaemonSet', 'web'), spec: workloadSpec };
+const surgeStrategy = { maxSurge: 1, maxUnavailable: 0 };
 /** Builds a pod from a name of the form NODE-REVISION: `a-old` runs on node a and has the old revision. */
 function makeDaemonPod(name: string, state = 'Ready', metadata: Metadata = {}): Pod {
   const [node, revision = ''] = name.split('-');
@@ -27,15 +27,15 @@ function makeDaemonPod(name: string, state = 'Ready', metadata: Metadata = {}): 
 }
 
 /** Sets up the DaemonSet with the nodes a and b, and a node t that has a NoSchedule taint. */
-function sceneOf(spec: object, ...pods: Pod[]): Scene {
-  const tainted = { ...baseObject('Node', 't'), spec: { taints: [{ key: 'k', effect: 'NoSchedule' }] } };
+function createScene(spec: object, ...pods: Pod[]): Scene {
+  const taintedNode = { ...baseObject('Node', 't'), spec: { taints: [{ key: 'k', effect: 'NoSchedule' }] } };
   const revisions = makeRevisions(daemonSet, 'old', 'unused', 'spare', 'new');
   return new Scene(
     daemonSetController,
-    { ...daemonSet, spec: { ...workload, ...spec } },
+    { ...daemonSet, spec: { ...workloadSpec, ...spec } },
     baseObject('Node', 'a'),
     baseObject('Node', 'b'),
-    tainted,
+    taintedNode,
     ...revisions,
     ...pods,
   );
@@ -65,28 +65,28 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
   ],
   [
     'a surge does not wait for a terminating pod',
-    surge,
+    surgeStrategy,
     [makeDaemonPod('a-new', 'Ready', deletionMetadata), newPodOnB],
     'create',
   ],
-  ['a surge starts on one node', surge, [oldPodOnA, oldPodOnB], 'create'],
-  ['a surge waits for its new pod', surge, [oldPodOnA, makeDaemonPod('a-new', 'Running'), oldPodOnB], ''],
+  ['a surge starts on one node', surgeStrategy, [oldPodOnA, oldPodOnB], 'create'],
+  ['a surge waits for its new pod', surgeStrategy, [oldPodOnA, makeDaemonPod('a-new', 'Running'), oldPodOnB], ''],
   [
     'an unready old pod is replaced beyond the surge',
-    surge,
+    surgeStrategy,
     [oldPodOnA, makeDaemonPod('b-old', 'Running')],
     'create create',
   ],
   [
     'an unready old pod does not wait for its successor',
-    surge,
+    surgeStrategy,
     [makeDaemonPod('a-old', 'Running'), makeDaemonPod('a-new', 'Running'), newPodOnB],
     'a-old',
   ],
-  ['an old pod on a tainted node gets no successor', surge, [newPodOnA, newPodOnB, makeDaemonPod('t-old')], 't-old'],
+  ['an old pod on a tainted node gets no successor', surgeStrategy, [newPodOnA, newPodOnB, makeDaemonPod('t-old')], 't-old'],
   [
     'the old pod on a tainted node stays while another node has no ready pod',
-    surge,
+    surgeStrategy,
     [newPodOnA, makeDaemonPod('b-new', 'Running'), makeDaemonPod('t-old')],
     '',
   ],
@@ -105,12 +105,12 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
 ];
 for (const [title, rollingUpdate, pods, expected] of cases)
   t.test(title, async (t) => {
-    const writes = await sceneOf({ updateStrategy: { rollingUpdate } }, ...pods).run();
+    const writes = await createScene({ updateStrategy: { rollingUpdate } }, ...pods).run();
     t.equal(writes.join(' ').replaceAll('DELETE pods/', '').replaceAll('POST pods', 'create'), expected);
   });
 
 t.test('the status counts nodes, and revisions that pods still use are not pruned', async (t) => {
-  const scene = sceneOf({ revisionHistoryLimit: 2 }, oldPodOnA, makeDaemonPod('b-new', 'Running'), makeDaemonPod('t-new'));
+  const scene = createScene({ revisionHistoryLimit: 2 }, oldPodOnA, makeDaemonPod('b-new', 'Running'), makeDaemonPod('t-new'));
   t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
   t.strictSame(scene.status, {
     desiredNumberScheduled: 2,
@@ -128,7 +128,7 @@ t.test('the status counts nodes, and revisions that pods still use are not prune
 
 t.test('failed pods are deleted after 0, 1, 2 and 4 s; a spec change resets the backoff', async (t) => {
   const failedPod = makeDaemonPod('a-new', 'Failed');
-  const scene = sceneOf({}, failedPod, newPodOnB);
+  const scene = createScene({}, failedPod, newPodOnB);
   const expectedDeletion = ['DELETE pods/a-new'];
   const failAgain = async (pod = failedPod) => {
     await scene.remove(failedPod).run();
@@ -178,8 +178,8 @@ t.test('a node with two pods is counted by its older pod, and the name breaks a 
     [-100, 1],
   ] as const) {
     const surgePod = makeDaemonPod('a-new', 'Running', { creationTimestamp: atSecond(createdAtSecond) });
-    const scene = sceneOf(
-      { updateStrategy: { rollingUpdate: surge } },
+    const scene = createScene(
+      { updateStrategy: { rollingUpdate: surgeStrategy } },
       makeDaemonPod('a-old'),
       surgePod,
       makeDaemonPod('b-old'),

@@ -1,16 +1,16 @@
 import { type Deployment, deploymentKind, type Pod, type ReplicaSet, replicaSetKind } from '@kubelab/api';
 import t from 'tap';
-import { type PodBehavior, TestCluster, template } from './harness.js';
+import { type PodBehavior, TestCluster, makePodTemplate } from './harness.js';
 
 const labels = { app: 'web' };
 const makeDeployment = (replicas: number, overrides: object = {}): Deployment => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', namespace: 'default' },
-  spec: { replicas, selector: { matchLabels: labels }, template: template(labels), ...overrides },
+  spec: { replicas, selector: { matchLabels: labels }, template: makePodTemplate(labels), ...overrides },
 });
 const imageOf = (pod: Pod) => pod.spec?.containers[0]?.image;
-const withImage = (name: string) => ({
+const imagePatch = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
 /** By default, pods become ready after a second, except those with the image `bad`. */
@@ -24,9 +24,9 @@ const startCluster = (
     podBehavior,
   });
 const getDeployment = (cluster: TestCluster) => cluster.get<Deployment>(deploymentKind, 'web');
-const status = async (cluster: TestCluster) => (await getDeployment(cluster)).status;
+const getStatus = async (cluster: TestCluster) => (await getDeployment(cluster)).status;
 const getProgressing = async (cluster: TestCluster) =>
-  (await status(cluster))?.conditions?.find((condition) => condition.type === 'Progressing');
+  (await getStatus(cluster))?.conditions?.find((condition) => condition.type === 'Progressing');
 const listReplicaSets = (cluster: TestCluster) => cluster.list<ReplicaSet>(replicaSetKind);
 const isRolledOut = async (cluster: TestCluster) => {
   const { metadata, spec, status: currentStatus } = await getDeployment(cluster);
@@ -49,10 +49,10 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
     reason: 'NewReplicaSetAvailable',
     message: /^ReplicaSet "web-\w+" has successfully progressed\.$/,
   });
-  await cluster.patch(deploymentKind, 'web', withImage('node:2'));
+  await cluster.patch(deploymentKind, 'web', imagePatch('node:2'));
   let [fewestAvailable, mostPods] = [5, 5];
   await cluster.waitUntil('rolled', async () => {
-    const currentStatus = await status(cluster);
+    const currentStatus = await getStatus(cluster);
     fewestAvailable = Math.min(fewestAvailable, currentStatus?.availableReplicas ?? 0);
     const runningCount = (await cluster.listPods()).filter(
       (pod) => pod.metadata.deletionTimestamp === undefined,
@@ -68,17 +68,17 @@ t.test('a rollout respects maxSurge and maxUnavailable, and reports its progress
 });
 
 t.test('the status of a new Deployment is written exactly once', async (t) => {
-  const written: string[] = [];
+  const writtenPaths: string[] = [];
   const cluster = await TestCluster.start(t, {
     controllers: ['deployment'],
     rejectRequest: ({ method, path }) => {
-      if (method === 'PUT') written.push(path);
+      if (method === 'PUT') writtenPaths.push(path);
       return undefined;
     },
   });
   await cluster.create(deploymentKind, makeDeployment(1));
   await cluster.advance(10_000);
-  t.strictSame(written, ['/apis/apps/v1/namespaces/default/deployments/web/status']);
+  t.strictSame(writtenPaths, ['/apis/apps/v1/namespaces/default/deployments/web/status']);
   t.strictSame(cluster.errors, []);
 });
 
@@ -128,9 +128,9 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, makeDeployment(4, { progressDeadlineSeconds: 20 }));
   await cluster.waitUntil('4 available', () => isRolledOut(cluster));
-  await cluster.patch(deploymentKind, 'web', withImage('bad'));
+  await cluster.patch(deploymentKind, 'web', imagePatch('bad'));
   await cluster.advance(10_000);
-  t.ok(((await status(cluster))?.availableReplicas ?? 0) >= 3, 'working pods keep running');
+  t.ok(((await getStatus(cluster))?.availableReplicas ?? 0) >= 3, 'working pods keep running');
   t.equal((await getProgressing(cluster))?.status, 'True');
   await cluster.waitUntil(
     'late',
@@ -138,7 +138,7 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
     120_000,
   );
   t.match(await getProgressing(cluster), { status: 'False', message: /has timed out progressing\.$/ });
-  await cluster.patch(deploymentKind, 'web', withImage('node:1'));
+  await cluster.patch(deploymentKind, 'web', imagePatch('node:1'));
   await cluster.waitUntil('restored', () => isRolledOut(cluster));
   t.equal((await listReplicaSets(cluster)).length, 2, 'the old set is reused');
   const oldSet = (await listReplicaSets(cluster)).find((set) => set.spec?.replicas === 4);
@@ -161,7 +161,7 @@ t.test('revisions are exact 64-bit integers; an invalid one counts as 0', async 
     await cluster.waitUntil('available', () => isRolledOut(cluster));
     const [oldSet] = await listReplicaSets(cluster);
     await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
-    await cluster.patch(deploymentKind, 'web', withImage('node:2'));
+    await cluster.patch(deploymentKind, 'web', imagePatch('node:2'));
     const annotations = { 'deployment.kubernetes.io/revision': oldRevision };
     await cluster.patch(replicaSetKind, oldSet?.metadata.name ?? '', { metadata: { annotations } });
     await cluster.patch(deploymentKind, 'web', { spec: { paused: false } });
@@ -174,7 +174,7 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 500, stopAfterMs: 3_000 }));
   await cluster.create(deploymentKind, makeDeployment(3, { strategy: { type: 'Recreate' } }));
   await cluster.waitUntil('3', () => isRolledOut(cluster));
-  await cluster.patch(deploymentKind, 'web', withImage('node:2'));
+  await cluster.patch(deploymentKind, 'web', imagePatch('node:2'));
   await cluster.advance(1_000);
   const metadataAtRevision = (text: string) => ({
     generation: 2,
@@ -195,7 +195,7 @@ t.test('a paused rollout accepts changes and scaling; after resume it rolls out 
   await cluster.create(deploymentKind, makeDeployment(2));
   await cluster.waitUntil('2', () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', { spec: { paused: true } });
-  await cluster.patch(deploymentKind, 'web', withImage('node:2'));
+  await cluster.patch(deploymentKind, 'web', imagePatch('node:2'));
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 3 } });
   await cluster.advance(20_000);
   t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1', 'node:1']);
@@ -214,7 +214,7 @@ t.test('revisionHistoryLimit is the number of old sets that are kept', async (t)
   await cluster.create(deploymentKind, makeDeployment(1, { revisionHistoryLimit: 1 }));
   await cluster.waitUntil('1', () => isRolledOut(cluster));
   for (const name of ['node:2', 'node:3', 'node:4']) {
-    await cluster.patch(deploymentKind, 'web', withImage(name));
+    await cluster.patch(deploymentKind, 'web', imagePatch(name));
     await cluster.waitUntil(name, () => isRolledOut(cluster));
   }
   await cluster.advance(2_000);
@@ -225,13 +225,13 @@ t.test('old sets are kept during a rollout, because an undo may need them', asyn
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, makeDeployment(2, { revisionHistoryLimit: 0 }));
   await cluster.waitUntil('2', () => isRolledOut(cluster));
-  await cluster.patch(deploymentKind, 'web', withImage('bad'));
+  await cluster.patch(deploymentKind, 'web', imagePatch('bad'));
   await cluster.advance(5_000);
   const templatePatch = { spec: { template: { metadata: { annotations: { try: 'again' } } } } };
   await cluster.patch(deploymentKind, 'web', templatePatch);
   await cluster.advance(20_000);
   t.equal((await listReplicaSets(cluster)).length, 3, 'the first set, and two that never become ready');
-  await cluster.patch(deploymentKind, 'web', withImage('node:3'));
+  await cluster.patch(deploymentKind, 'web', imagePatch('node:3'));
   await cluster.waitUntil('done', () => isRolledOut(cluster));
   await cluster.waitUntil('no old set is kept', async () => (await listReplicaSets(cluster)).length === 1, 10_000);
 });
@@ -241,13 +241,13 @@ t.test('scaling during a stuck rollout changes both sets in proportion', async (
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 2, maxUnavailable: 2 } };
   await cluster.create(deploymentKind, makeDeployment(10, { strategy }));
   await cluster.waitUntil('10', () => isRolledOut(cluster));
-  await cluster.patch(deploymentKind, 'web', withImage('bad'));
+  await cluster.patch(deploymentKind, 'web', imagePatch('bad'));
   await cluster.advance(20_000);
-  const sizes = async () => (await listReplicaSets(cluster)).map((set) => set.spec?.replicas ?? 0).sort((a, b) => b - a);
-  t.strictSame(await sizes(), [8, 4]);
+  const listSetSizes = async () => (await listReplicaSets(cluster)).map((set) => set.spec?.replicas ?? 0).sort((a, b) => b - a);
+  t.strictSame(await listSetSizes(), [8, 4]);
   await cluster.patch(deploymentKind, 'web', { spec: { replicas: 20 } });
   await cluster.advance(20_000);
-  const scaledSizes = await sizes();
+  const scaledSizes = await listSetSizes();
   // The total of 20 + 2 is distributed 8 : 4, then the rollout continues as far as availability allows.
   t.equal(scaledSizes.reduce((sum, size) => sum + size, 0) <= 22, true, String(scaledSizes));
   t.ok((scaledSizes[0] ?? 0) >= 14 && (scaledSizes[1] ?? 0) >= 4, String(scaledSizes));
@@ -262,7 +262,7 @@ t.test('a Deployment adopts matching ReplicaSets without an owner', async (t) =>
     spec: {
       replicas: 1,
       selector: { matchLabels: { ...labels, x: 'y' } },
-      template: template({ ...labels, x: 'y' }),
+      template: makePodTemplate({ ...labels, x: 'y' }),
     },
   };
   await cluster.create(replicaSetKind, orphan);
@@ -285,11 +285,11 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
     apiVersion: 'apps/v1',
     kind: 'ReplicaSet',
     metadata: { name: originalSet?.metadata.name ?? '', namespace: 'default' },
-    spec: { replicas: 0, selector: { matchLabels: otherLabels }, template: template(otherLabels) },
+    spec: { replicas: 0, selector: { matchLabels: otherLabels }, template: makePodTemplate(otherLabels) },
   });
   await cluster.create(deploymentKind, makeDeployment(1));
   await cluster.waitUntil('1 again', () => isRolledOut(cluster));
-  t.equal((await status(cluster))?.collisionCount, 1);
+  t.equal((await getStatus(cluster))?.collisionCount, 1);
 });
 
 t.test('a changed minReadySeconds is copied to the existing ReplicaSet', async (t) => {

@@ -4,10 +4,10 @@
 import { apiError, type Deployment, type ReplicaSet } from '@kubelab/api';
 import t from 'tap';
 import { deploymentController } from '../src/controllers/workloads/deployment.js';
-import { maxUnavailableOf, surgeOf } from '../src/controllers/workloads/deployment-limits.js';
+import { maxUnavailableOf, maxSurgeOf } from '../src/controllers/workloads/deployment-limits.js';
 import { missingAnnotations, buildReplicaSet } from '../src/controllers/workloads/deployment-revisions.js';
 import { scaleProportionally } from '../src/controllers/workloads/deployment-rollout.js';
-import { computeRolloutStatus, withPauseAndStart } from '../src/controllers/workloads/deployment-status.js';
+import { computeRolloutStatus, withInitialProgress } from '../src/controllers/workloads/deployment-status.js';
 import {
   atSecond,
   deletionMetadata,
@@ -17,8 +17,8 @@ import {
   podInState,
   Scene,
   sceneStartMs,
-  templateOf,
-  workload,
+  templateWithImage,
+  workloadSpec,
 } from './scene.js';
 
 const annotationPrefix = 'deployment.kubernetes.io/';
@@ -30,13 +30,13 @@ const makeDeployment = (
   spec: object = {},
   status: Deployment['status'] = {},
   metadata: Metadata = {},
-): Deployment => ({ ...baseObject('Deployment', 'web', metadata), spec: { ...workload, ...spec }, status });
+): Deployment => ({ ...baseObject('Deployment', 'web', metadata), spec: { ...workloadSpec, ...spec }, status });
 
 /**
  * Builds a fully available ReplicaSet that is named after its image. The image `new` matches the Deployment's
  * template.
  */
-function setOf(
+function makeReplicaSet(
   image: string,
   revision: number,
   replicas: number,
@@ -51,7 +51,7 @@ function setOf(
       creationTimestamp: atSecond(revision - 99),
       ...ownedBy(makeDeployment()),
     }),
-    spec: { ...workload, replicas, template: templateOf(image) },
+    spec: { ...workloadSpec, replicas, template: templateWithImage(image) },
     status: { replicas, availableReplicas: replicas, observedGeneration: 1 },
   };
 }
@@ -65,7 +65,7 @@ t.test('maxSurge is rounded up, maxUnavailable down, and they are not both zero'
     [recreateStrategy, [0, 0]],
   ] as const)
     t.strictSame(
-      [surgeOf, maxUnavailableOf].map((limit) => limit(makeDeployment({ replicas: 10, ...spec }))),
+      [maxSurgeOf, maxUnavailableOf].map((limit) => limit(makeDeployment({ replicas: 10, ...spec }))),
       expected,
     );
 });
@@ -82,46 +82,46 @@ t.test('scaling favours the larger ReplicaSet; in a tie, the newer grows, the ol
     [0, 5, { replicas: 5 }, ''],
     [2, 2, { replicas: 5, ...recreateStrategy }, ''],
   ];
-  const stepsOf = (spec: object, old: ReplicaSet, current: ReplicaSet) =>
+  const describeScaling = (spec: object, old: ReplicaSet, current: ReplicaSet) =>
     scaleProportionally(makeDeployment({ ...rollingStrategy(0), ...spec }), [old, current], current)
       .map(({ set, replicas }) => `${set.metadata.name}=${replicas}`)
       .join(' ');
   for (const [old, current, spec, expected] of cases) {
     const extraAnnotations = { 'max-replicas': old + current };
     t.equal(
-      stepsOf(spec, setOf('old', 1, old, extraAnnotations), setOf('new', 2, current, extraAnnotations)),
+      describeScaling(spec, makeReplicaSet('old', 1, old, extraAnnotations), makeReplicaSet('new', 2, current, extraAnnotations)),
       expected,
     );
   }
   const [spec, old, saturatedSet] = [
     { replicas: 3, ...rollingStrategy(2) },
-    setOf('old', 1, 2),
-    setOf('new', 2, 3, { 'desired-replicas': 3 }),
+    makeReplicaSet('old', 1, 2),
+    makeReplicaSet('new', 2, 3, { 'desired-replicas': 3 }),
   ];
   t.equal(
-    stepsOf(spec, old, saturatedSet),
+    describeScaling(spec, old, saturatedSet),
     'old=0',
     'the old ReplicaSet is scaled to zero once the new one is fully available',
   );
-  t.equal(stepsOf(spec, old, { ...saturatedSet, status: { replicas: 3 } }), 'new=3 old=2');
+  t.equal(describeScaling(spec, old, { ...saturatedSet, status: { replicas: 3 } }), 'new=3 old=2');
 });
 
 t.test('Progressing is renewed by any progress, and fails only after the deadline', async (t) => {
-  const sets = { currentSet: setOf('new', 2, 1), oldSets: [setOf('old', 1, 2)] };
-  const updated = {
+  const sets = { currentSet: makeReplicaSet('new', 2, 1), oldSets: [makeReplicaSet('old', 1, 2)] };
+  const updatedCondition = {
     type: 'Progressing',
     status: 'True',
     reason: 'ReplicaSetUpdated',
     lastUpdateTime: atSecond(0),
     lastTransitionTime: atSecond(-9),
   };
-  const renewedCondition = { ...updated, lastUpdateTime: atSecond(601) };
+  const renewedCondition = { ...updatedCondition, lastUpdateTime: atSecond(601) };
   const progressingAfter = (seconds: number, previousStatus: object, spec = {}) => {
     const status = {
       replicas: 3,
       updatedReplicas: 1,
       availableReplicas: 3,
-      conditions: [updated],
+      conditions: [updatedCondition],
       ...previousStatus,
     };
     return computeRolloutStatus(
@@ -130,7 +130,7 @@ t.test('Progressing is renewed by any progress, and fails only after the deadlin
       sceneStartMs + seconds * 1000,
     ).conditions?.find(({ type }) => type === 'Progressing');
   };
-  t.strictSame(progressingAfter(600, {}), updated);
+  t.strictSame(progressingAfter(600, {}), updatedCondition);
   t.hasStrict(progressingAfter(601, {}), {
     reason: 'ProgressDeadlineExceeded',
     lastTransitionTime: atSecond(601),
@@ -153,7 +153,7 @@ t.test('a complete rollout stays complete when pods fail, and reports ReplicaFai
     [2, 'False'],
   ] as const) {
     const currentSet = {
-      ...setOf('new', 1, 4),
+      ...makeReplicaSet('new', 1, 4),
       status: { replicas: 3, availableReplicas, conditions: [failureCondition] },
     };
     t.hasStrict(
@@ -176,7 +176,7 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
   ] as const) {
     const conditions = reason && [{ type: 'Progressing', status: 'Unknown', reason }];
     t.equal(
-      withPauseAndStart(makeDeployment(spec, { conditions }), setOf('new', 1, 1), sceneStartMs).status?.conditions?.[0]
+      withInitialProgress(makeDeployment(spec, { conditions }), makeReplicaSet('new', 1, 1), sceneStartMs).status?.conditions?.[0]
         ?.reason,
       expected,
     );
@@ -186,9 +186,9 @@ t.test('pausing and resuming are recorded, but do not hide a missed deadline', a
 t.test('the revision-history annotation and the ReplicaSet name are truncated to their limits', async (t) => {
   const annotatedDeployment = makeDeployment({}, {}, { annotations: { note: 'x', [`${annotationPrefix}max-replicas`]: '9' } });
   const annotationsForHistory = (history: string) =>
-    missingAnnotations(annotatedDeployment, setOf('new', 30, 1, { 'revision-history': history }), [
-      setOf('b', 31, 0),
-      setOf('a', 2, 0),
+    missingAnnotations(annotatedDeployment, makeReplicaSet('new', 30, 1, { 'revision-history': history }), [
+      makeReplicaSet('b', 31, 0),
+      makeReplicaSet('a', 2, 0),
     ]);
   t.strictSame(annotationsForHistory('1'), {
     note: 'x',
@@ -198,19 +198,19 @@ t.test('the revision-history annotation and the ReplicaSet name are truncated to
   const longHistory = `${'2,'.repeat(998)}2`;
   for (const history of [longHistory, `1,${longHistory}`])
     t.equal(annotationsForHistory(history)[`${annotationPrefix}revision-history`], `${longHistory},30`);
-  t.strictSame(missingAnnotations(makeDeployment(), setOf('new', 9, 1), [setOf('old', 1, 0)]), {});
+  t.strictSame(missingAnnotations(makeDeployment(), makeReplicaSet('new', 9, 1), [makeReplicaSet('old', 1, 0)]), {});
   t.strictSame(missingAnnotations(makeDeployment(), undefined, []), { [`${annotationPrefix}revision`]: '1' });
   t.equal(buildReplicaSet(makeDeployment({}, {}, { name: 'x'.repeat(253) }), []).metadata.name.length, 253);
 });
 
 t.test('Recreate waits for running old pods, but not for failed or unrelated pods', async (t) => {
-  const old = setOf('old', 1, 0);
+  const old = makeReplicaSet('old', 1, 0);
   const terminatingPod = podInState('Ready', 'last', { ...deletionMetadata, ...ownedBy(old) });
   const scene = new Scene(
     deploymentController,
     makeDeployment(recreateStrategy),
     old,
-    setOf('older', 0, 0),
+    makeReplicaSet('older', 0, 0),
     terminatingPod,
     podInState('Failed', 'ended', ownedBy(old)),
     podInState('Ready', 'foreign'),
@@ -224,9 +224,9 @@ t.test('Recreate waits for running old pods, but not for failed or unrelated pod
 });
 
 t.test('the oldest revisions are deleted, if they are known to have no pods', async (t) => {
-  const setWithPods = { ...setOf('busy', 1, 0), status: { replicas: 1, observedGeneration: 1 } };
-  const unobserved = { ...setOf('unobserved', 2, 0), status: { replicas: 0 } };
-  const sets = [setOf('kept', 4, 0), setWithPods, unobserved, setOf('empty', 3, 0), setOf('new', 5, 1)];
+  const setWithPods = { ...makeReplicaSet('busy', 1, 0), status: { replicas: 1, observedGeneration: 1 } };
+  const unobservedSet = { ...makeReplicaSet('unobserved', 2, 0), status: { replicas: 0 } };
+  const sets = [makeReplicaSet('kept', 4, 0), setWithPods, unobservedSet, makeReplicaSet('empty', 3, 0), makeReplicaSet('new', 5, 1)];
   const spec = { paused: true, revisionHistoryLimit: 1 };
   t.strictSame(await new Scene(deploymentController, makeDeployment(spec), ...sets).run(), [
     'DELETE replicasets/empty',
@@ -245,7 +245,7 @@ t.test('a failed ReplicaSet creation records an Event; creating an empty set doe
 });
 
 t.test('an annotation rolls a Deployment back', async (t) => {
-  const firstSet = buildReplicaSet(makeDeployment({ replicas: 0, template: templateOf('old') }), []);
+  const firstSet = buildReplicaSet(makeDeployment({ replicas: 0, template: templateWithImage('old') }), []);
   const latestSet = buildReplicaSet(makeDeployment({ replicas: 0 }), [firstSet]);
   for (const [revision, image, event] of [
     ['0', 'old', 'to revision 1'],
@@ -260,8 +260,8 @@ t.test('an annotation rolls a Deployment back', async (t) => {
       latestSet,
     );
     t.strictSame(await scene.run(), ['PUT deployments/web']);
-    t.match(scene.written('deployments/web'), { spec: { template: templateOf(image) } });
-    t.strictSame(scene.written('deployments/web')?.metadata.annotations, {});
+    t.match(scene.lastWrite('deployments/web'), { spec: { template: templateWithImage(image) } });
+    t.strictSame(scene.lastWrite('deployments/web')?.metadata.annotations, {});
     t.match(scene.events, [event]);
   }
 });

@@ -83,7 +83,7 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
     { type: 'Available', status: 'True' },
     { type: 'Progressing', reason: 'NewReplicaSetAvailable' },
   ]);
-  const stuck: Deployment = {
+  const stuckDeployment: Deployment = {
     ...makeDeployment(2),
     status: {
       updatedReplicas: 2,
@@ -98,7 +98,7 @@ t.test('the status has the fields that kubectl rollout status reads', async (t) 
       ],
     },
   };
-  const timedOutStatus = computeRolloutStatus(stuck, { currentSet: makeReplicaSet('new', 2, 0), oldSets: [] }, nowMs);
+  const timedOutStatus = computeRolloutStatus(stuckDeployment, { currentSet: makeReplicaSet('new', 2, 0), oldSets: [] }, nowMs);
   t.match(timedOutStatus.conditions, [
     { type: 'Available', status: 'False' },
     { type: 'Progressing', status: 'False', reason: 'ProgressDeadlineExceeded' },
@@ -131,14 +131,14 @@ t.test('a scale-down deletes unscheduled pods first, then unready pods, then the
 t.test('expectations are satisfied by the observed events, or expire after a timeout', async (t) => {
   const expectations = new Expectations();
   expectations.expect('k', 2, ['x'], 0);
-  t.ok(expectations.waitMs('k', 1) > 0);
+  t.ok(expectations.remainingMs('k', 1) > 0);
   expectations.creationObserved('k');
   expectations.creationObserved('k');
-  t.ok(expectations.waitMs('k', 1) > 0);
+  t.ok(expectations.remainingMs('k', 1) > 0);
   expectations.deletionObserved('k', 'x');
-  t.equal(expectations.waitMs('k', 1), 0);
+  t.equal(expectations.remainingMs('k', 1), 0);
   expectations.expect('k', 1, [], 0);
-  t.equal(expectations.waitMs('k', 60_000), 0);
+  t.equal(expectations.remainingMs('k', 60_000), 0);
 });
 
 t.test('a creation without a response counts as expected, because the object may still appear', async (t) => {
@@ -162,11 +162,11 @@ t.test('a creation without a response counts as expected, because the object may
 
 t.test('only the first 16 pod creations of a burst carry the trace context', async (t) => {
   const trace = `00-${'1'.repeat(32)}-${'2'.repeat(16)}-01`;
-  const traced: number[] = [];
+  const tracedIndexes: number[] = [];
   const create = async (index: number, callContext: CallContext) => {
-    if (callContext.trace === trace) traced.push(index);
+    if (callContext.trace === trace) tracedIndexes.push(index);
     return undefined;
   };
   t.equal(await slowStart([...Array(500).keys()], { trace }, create, t.fail), undefined);
-  t.strictSame(traced, [...Array(16).keys()]);
+  t.strictSame(tracedIndexes, [...Array(16).keys()]);
 });

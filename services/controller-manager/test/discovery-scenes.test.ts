@@ -20,7 +20,7 @@ const widget = {
   kind: 'Widget',
 };
 
-function sceneOf(controller: Controller, object: KubeObject): Scene {
+function createScene(controller: Controller, object: KubeObject): Scene {
   const scene = new Scene(controller, object, makeApiService('False'));
   const resources = [
     { name: 'widgets', kind: 'Widget', namespaced: true, verbs: ['list', 'watch', 'delete'] },
@@ -32,7 +32,7 @@ function sceneOf(controller: Controller, object: KubeObject): Scene {
 }
 
 t.test("namespace deletion waits for an aggregated API, then deletes that API's objects", async (t) => {
-  const scene = sceneOf(namespaceController, {
+  const scene = createScene(namespaceController, {
     ...baseObject('Namespace', 'default', deletionMetadata),
     spec: { finalizers: ['kubernetes'] },
   });
@@ -42,12 +42,12 @@ t.test("namespace deletion waits for an aggregated API, then deletes that API's 
     status: 'True',
     message: 'stale GroupVersion discovery: a.io/v1',
   };
-  t.match(scene.written('status'), { status: { conditions: [failureCondition] } });
+  t.match(scene.lastWrite('status'), { status: { conditions: [failureCondition] } });
   t.strictSame(await scene.put(makeApiService('True')).run(600), ['DELETE widgets/a', 'PUT status']);
 });
 
 t.test('garbage collection includes an aggregated API once that API is available', async (t) => {
-  const scene = sceneOf(
+  const scene = createScene(
     garbageCollector,
     baseObject('Secret', 'b', ownedBy(widget, { name: 'gone', uid: 'gone' })),
   );

@@ -7,14 +7,14 @@ import {
 } from '@kubelab/api';
 import t from 'tap';
 import { disruptionBudgetKind } from '../src/kinds.js';
-import { TestCluster, template } from './harness.js';
+import { TestCluster, makePodTemplate } from './harness.js';
 
 const labels = { app: 'web' };
 const makeDeployment = (replicas: number): Deployment => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', namespace: 'default' },
-  spec: { replicas, selector: { matchLabels: labels }, template: template(labels) },
+  spec: { replicas, selector: { matchLabels: labels }, template: makePodTemplate(labels) },
 });
 const makeBudget = (spec: object): PodDisruptionBudget => ({
   apiVersion: 'policy/v1',
@@ -25,7 +25,7 @@ const makeBudget = (spec: object): PodDisruptionBudget => ({
 /**
  * Budgets for a Deployment with four healthy pods, with the expected disruptionsAllowed and desiredHealthy.
  */
-const table: readonly (readonly [spec: object, allowed: number, desired: number])[] = [
+const cases: readonly (readonly [spec: object, allowed: number, desired: number])[] = [
   [{ maxUnavailable: 1 }, 1, 3],
   [{ maxUnavailable: '50%' }, 2, 2],
   [{ minAvailable: 3 }, 1, 3],
@@ -33,7 +33,7 @@ const table: readonly (readonly [spec: object, allowed: number, desired: number]
   [{ minAvailable: '100%' }, 0, 4],
   [{ maxUnavailable: 0 }, 0, 4],
 ];
-const status = async (cluster: TestCluster) =>
+const getBudgetStatus = async (cluster: TestCluster) =>
   (await cluster.get<PodDisruptionBudget>(disruptionBudgetKind, 'web')).status;
 
 t.test('disruptionsAllowed depends on minAvailable or maxUnavailable and the replica count', async (t) => {
@@ -46,16 +46,16 @@ t.test('disruptionsAllowed depends on minAvailable or maxUnavailable and the rep
     '4',
     async () => (await cluster.get<Deployment>(deploymentKind, 'web')).status?.availableReplicas === 4,
   );
-  for (const [spec, disruptionsAllowed, desiredHealthy] of table) {
+  for (const [spec, disruptionsAllowed, desiredHealthy] of cases) {
     await cluster.create(disruptionBudgetKind, makeBudget(spec));
     await cluster.advance(2_000);
     t.match(
-      await status(cluster),
+      await getBudgetStatus(cluster),
       { disruptionsAllowed, desiredHealthy, currentHealthy: 4, expectedPods: 4 },
       JSON.stringify(spec),
     );
     const reason = disruptionsAllowed > 0 ? 'SufficientPods' : 'InsufficientPods';
-    t.match((await status(cluster))?.conditions, [{ type: 'DisruptionAllowed', reason }]);
+    t.match((await getBudgetStatus(cluster))?.conditions, [{ type: 'DisruptionAllowed', reason }]);
     await cluster.delete(disruptionBudgetKind, 'web');
   }
   t.strictSame(cluster.errors, []);
@@ -68,12 +68,12 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
   });
   await cluster.create(deploymentKind, makeDeployment(3));
   await cluster.create(disruptionBudgetKind, makeBudget({ maxUnavailable: 1 }));
-  await cluster.waitUntil('allowed', async () => (await status(cluster))?.disruptionsAllowed === 1);
+  await cluster.waitUntil('allowed', async () => (await getBudgetStatus(cluster))?.disruptionsAllowed === 1);
   const [firstPod] = await cluster.listPods();
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
-  const unready = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: now }] } };
-  await cluster.patch(podKind, firstPod?.metadata.name ?? '', unready, 'status');
-  await cluster.waitUntil('used up', async () => (await status(cluster))?.disruptionsAllowed === 0);
+  const unreadyPatch = { status: { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime: now }] } };
+  await cluster.patch(podKind, firstPod?.metadata.name ?? '', unreadyPatch, 'status');
+  await cluster.waitUntil('used up', async () => (await getBudgetStatus(cluster))?.disruptionsAllowed === 0);
   const spec = { containers: [{ name: 'main', image: 'node:1' }] };
   await cluster.create(podKind, {
     apiVersion: 'v1',
@@ -82,10 +82,10 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
     spec,
   });
   await cluster.waitUntil('the budget counts three healthy pods', async () => {
-    const { currentHealthy, disruptionsAllowed } = (await status(cluster)) ?? {};
+    const { currentHealthy, disruptionsAllowed } = (await getBudgetStatus(cluster)) ?? {};
     return currentHealthy === 3 && disruptionsAllowed === 1;
   });
-  t.match(await status(cluster), { expectedPods: 3, desiredHealthy: 2 });
+  t.match(await getBudgetStatus(cluster), { expectedPods: 3, desiredHealthy: 2 });
   const events = await cluster.events('UnmanagedPods');
   t.equal(events.length, 1);
   t.match(events[0], /\(selector: &LabelSelector.*\{app: web,\}.*\) were found to be unmanaged/);
@@ -95,7 +95,7 @@ t.test('an unready pod uses up the budget; unmanaged pods do not count towards e
 t.test('DisruptionTarget is reset if the pod still exists after two minutes', async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['disruption'] });
   const metadata = { name: 'web', namespace: 'default' };
-  await cluster.create(podKind, { apiVersion: 'v1', kind: 'Pod', metadata, spec: template(labels).spec });
+  await cluster.create(podKind, { apiVersion: 'v1', kind: 'Pod', metadata, spec: makePodTemplate(labels).spec });
   const conditions = withCondition(
     [],
     { type: 'DisruptionTarget', status: 'True' },

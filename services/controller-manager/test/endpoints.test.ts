@@ -31,12 +31,12 @@ const addPod = (cluster: TestCluster, name: string) =>
     metadata: { name, namespace: 'default', labels },
     spec: { containers: [{ name: 'main', image: 'node:1' }] },
   });
-const slices = async (cluster: TestCluster) =>
+const listSlices = async (cluster: TestCluster) =>
   (await cluster.list<EndpointSlice>(endpointSliceKind)).filter(
     ({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === 'web',
   );
-const sliceEndpoints = async (cluster: TestCluster) =>
-  (await slices(cluster)).flatMap(({ endpoints }) => endpoints ?? []);
+const listSliceEndpoints = async (cluster: TestCluster) =>
+  (await listSlices(cluster)).flatMap(({ endpoints }) => endpoints ?? []);
 
 t.test("ready pods become endpoints; a terminating pod's endpoint is serving but not ready", async (t) => {
   const cluster = await startCluster(t);
@@ -45,9 +45,9 @@ t.test("ready pods become endpoints; a terminating pod's endpoint is serving but
   await addPod(cluster, 'b');
   await cluster.waitUntil(
     '2 ready',
-    async () => (await sliceEndpoints(cluster)).filter(({ conditions }) => conditions?.ready).length === 2,
+    async () => (await listSliceEndpoints(cluster)).filter(({ conditions }) => conditions?.ready).length === 2,
   );
-  const [slice] = await slices(cluster);
+  const [slice] = await listSlices(cluster);
   t.match(slice, {
     addressType: 'IPv4',
     metadata: {
@@ -56,18 +56,18 @@ t.test("ready pods become endpoints; a terminating pod's endpoint is serving but
     },
     ports: [{ name: 'http', port: 8080, protocol: 'TCP' }],
   });
-  const written = await cluster.get<Endpoints>(endpointsKind, 'web');
-  t.equal(written.subsets?.[0]?.addresses?.length, 2);
+  const storedEndpoints = await cluster.get<Endpoints>(endpointsKind, 'web');
+  t.equal(storedEndpoints.subsets?.[0]?.addresses?.length, 2);
   await cluster.delete(podKind, 'a');
   await cluster.waitUntil('terminating', async () =>
-    (await sliceEndpoints(cluster)).some(({ conditions }) => conditions?.terminating),
+    (await listSliceEndpoints(cluster)).some(({ conditions }) => conditions?.terminating),
   );
-  t.match((await sliceEndpoints(cluster)).find(({ conditions }) => conditions?.terminating)?.conditions, {
+  t.match((await listSliceEndpoints(cluster)).find(({ conditions }) => conditions?.terminating)?.conditions, {
     ready: false,
     serving: true,
   });
-  await cluster.waitUntil('gone', async () => (await sliceEndpoints(cluster)).length === 1);
-  t.equal((await slices(cluster))[0]?.metadata.name, slice?.metadata.name, 'the same slice is reused');
+  await cluster.waitUntil('gone', async () => (await listSliceEndpoints(cluster)).length === 1);
+  t.equal((await listSlices(cluster))[0]?.metadata.name, slice?.metadata.name, 'the same slice is reused');
   t.strictSame(cluster.errors, []);
 });
 
@@ -127,7 +127,7 @@ t.test('publishNotReadyAddresses marks endpoints as ready; headless slices get a
   });
   await cluster.create(serviceKind, makeService({ clusterIP: 'None', publishNotReadyAddresses: true }));
   await addPod(cluster, 'a');
-  await cluster.waitUntil('there', async () => (await sliceEndpoints(cluster)).length === 1);
+  await cluster.waitUntil('there', async () => (await listSliceEndpoints(cluster)).length === 1);
   const now = new Date(cluster.world.clock.nowMs()).toISOString().replace(/\.\d+/, '');
   await cluster.patch(
     podKind,
@@ -136,12 +136,12 @@ t.test('publishNotReadyAddresses marks endpoints as ready; headless slices get a
     'status',
   );
   await cluster.advance(1_000);
-  t.match((await sliceEndpoints(cluster))[0]?.conditions, {
+  t.match((await listSliceEndpoints(cluster))[0]?.conditions, {
     ready: true,
     serving: false,
     terminating: false,
   });
-  t.ok((await slices(cluster))[0]?.metadata.labels?.['service.kubernetes.io/headless'] !== undefined);
+  t.ok((await listSlices(cluster))[0]?.metadata.labels?.['service.kubernetes.io/headless'] !== undefined);
   t.ok(
     (await cluster.get<Endpoints>(endpointsKind, 'web')).metadata.labels?.[
       'service.kubernetes.io/headless'
@@ -162,8 +162,8 @@ t.test('Endpoints of a Service without a selector are copied to slices, also aft
     metadata: { name: 'web', namespace: 'default' },
     subsets,
   });
-  await cluster.waitUntil('mirrored', async () => (await sliceEndpoints(cluster)).length === 2);
-  t.match((await slices(cluster))[0], {
+  await cluster.waitUntil('mirrored', async () => (await listSliceEndpoints(cluster)).length === 2);
+  t.match((await listSlices(cluster))[0], {
     metadata: {
       labels: { 'endpointslice.kubernetes.io/managed-by': 'endpointslicemirroring-controller.k8s.io' },
     },
@@ -172,7 +172,7 @@ t.test('Endpoints of a Service without a selector are copied to slices, also aft
   await cluster.patch(endpointsKind, 'web', {
     metadata: { labels: { 'endpointslice.kubernetes.io/skip-mirror': 'true' } },
   });
-  await cluster.waitUntil('mirroring stops', async () => (await slices(cluster)).length === 0);
+  await cluster.waitUntil('mirroring stops', async () => (await listSlices(cluster)).length === 0);
   t.strictSame(cluster.errors, []);
 });
 
@@ -185,16 +185,16 @@ t.test('slices have the labels of their Service, and the protocols of its ports'
     metadata: { ...baseService.metadata, labels: { tier: 'front' } },
   });
   await addPod(cluster, 'a');
-  await cluster.waitUntil('there', async () => (await sliceEndpoints(cluster)).length === 1);
-  t.match((await slices(cluster))[0], {
+  await cluster.waitUntil('there', async () => (await listSliceEndpoints(cluster)).length === 1);
+  t.match((await listSlices(cluster))[0], {
     metadata: { labels: { tier: 'front' } },
     ports: [{ name: 'http', port: 8080, appProtocol: 'kubernetes.io/h2c' }],
   });
-  const written = await cluster.get<Endpoints>(endpointsKind, 'web');
-  t.match(written.subsets?.[0]?.ports, [{ name: 'http', appProtocol: 'kubernetes.io/h2c' }]);
+  const storedEndpoints = await cluster.get<Endpoints>(endpointsKind, 'web');
+  t.match(storedEndpoints.subsets?.[0]?.ports, [{ name: 'http', appProtocol: 'kubernetes.io/h2c' }]);
   await cluster.patch(serviceKind, 'web', { metadata: { labels: { tier: null, team: 'a' } } });
   await cluster.advance(2_000);
-  t.strictSame((await slices(cluster))[0]?.metadata.labels, {
+  t.strictSame((await listSlices(cluster))[0]?.metadata.labels, {
     team: 'a',
     'kubernetes.io/service-name': 'web',
     'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io',
@@ -210,21 +210,21 @@ t.test('each IP family of a Service has its own slices', async (t) => {
   });
   const getAddressesByFamily = async () =>
     Object.fromEntries(
-      (await slices(cluster)).map(({ addressType, endpoints = [] }) => [
+      (await listSlices(cluster)).map(({ addressType, endpoints = [] }) => [
         addressType,
         endpoints.flatMap(({ addresses }) => addresses),
       ]),
     );
   await cluster.create(serviceKind, makeService({ ipFamilyPolicy: 'PreferDualStack', ipFamilies: ['IPv6'] }));
-  await cluster.waitUntil('a slice for each family', async () => (await slices(cluster)).length === 2);
+  await cluster.waitUntil('a slice for each family', async () => (await listSlices(cluster)).length === 2);
   t.strictSame(await getAddressesByFamily(), { IPv4: [], IPv6: [] });
   await addPod(cluster, 'a');
-  await cluster.waitUntil('2 endpoints', async () => (await sliceEndpoints(cluster)).length === 2);
+  await cluster.waitUntil('2 endpoints', async () => (await listSliceEndpoints(cluster)).length === 2);
   t.strictSame(await getAddressesByFamily(), { IPv4: ['10.244.1.2'], IPv6: ['fd00:244:1::2'] });
-  const written = await cluster.get<Endpoints>(endpointsKind, 'web');
-  t.match(written.subsets?.[0]?.addresses, [{ ip: 'fd00:244:1::2' }], 'Endpoints have the first family');
+  const storedEndpoints = await cluster.get<Endpoints>(endpointsKind, 'web');
+  t.match(storedEndpoints.subsets?.[0]?.addresses, [{ ip: 'fd00:244:1::2' }], 'Endpoints have the first family');
   await cluster.patch(serviceKind, 'web', { spec: { ipFamilyPolicy: 'SingleStack' } });
-  await cluster.waitUntil('one family', async () => (await slices(cluster)).length === 1);
+  await cluster.waitUntil('one family', async () => (await listSlices(cluster)).length === 1);
   t.strictSame(Object.keys(await getAddressesByFamily()), ['IPv6']);
 
   await cluster.create(serviceKind, {
@@ -252,7 +252,7 @@ const makeEndpoint = (name: string, ready = true): Endpoint => ({
   conditions: { ready },
   targetRef: { uid: name },
 });
-const slice = (name: string, endpoints: Endpoint[]): EndpointSlice => ({
+const makeSlice = (name: string, endpoints: Endpoint[]): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   metadata: { name },
@@ -263,8 +263,8 @@ const slice = (name: string, endpoints: Endpoint[]): EndpointSlice => ({
 const endpointRange = (from: number, to: number) =>
   Array.from({ length: to - from }, (_, index) => makeEndpoint(String(from + index)));
 t.test('as few slices as possible are written', async (t) => {
-  const sliceA = slice('a', endpointRange(0, 3));
-  const sliceB = slice('b', endpointRange(3, 5));
+  const sliceA = makeSlice('a', endpointRange(0, 3));
+  const sliceB = makeSlice('b', endpointRange(3, 5));
   const summarizePlan = (desiredEndpoints: Endpoint[]) => {
     const { create, update, remove } = planSlices(
       [sliceA, sliceB],
@@ -310,7 +310,7 @@ t.test('Endpoints omit pods without the named port, and an ExternalName Service 
   await cluster.create(serviceKind, makeService({ ports: [{ port: 80, targetPort: 'mistyped' }] }));
   await addPod(cluster, 'a');
   await cluster.advance(2_000);
-  t.match(await slices(cluster), [{ metadata: { generateName: 'web-' }, endpoints: [{}] }]);
+  t.match(await listSlices(cluster), [{ metadata: { generateName: 'web-' }, endpoints: [{}] }]);
   t.equal((await cluster.get<Endpoints>(endpointsKind, 'web')).subsets, undefined);
   t.notOk((await cluster.list(endpointsKind)).some(({ metadata }) => metadata.name === 'external'));
 });

@@ -19,7 +19,7 @@ const makeGroup = (addresses: string) => ({
   endpoints: [...addresses].map((address) => ({ addresses: [address], targetRef: { name: address } })),
 });
 /** Builds a slice with one endpoint per letter of `addresses`. The letters are also the slice's name. */
-const slice = (addresses: string, metadata: Metadata = {}) => ({
+const makeSlice = (addresses: string, metadata: Metadata = {}) => ({
   ...baseObject('EndpointSlice', addresses, { labels: sliceLabels, ...ownedBy(service), ...metadata }),
   ...makeGroup(addresses),
 });
@@ -27,7 +27,7 @@ const slice = (addresses: string, metadata: Metadata = {}) => ({
 t.test(
   'new endpoints go to a changed slice, then to the fullest slice that fits them all (KEP-752)',
   async (t) => {
-    const textOf = ({ endpoints }: EndpointGroup) => endpoints.map(({ addresses }) => addresses).join('');
+    const formatGroup = ({ endpoints }: EndpointGroup) => endpoints.map(({ addresses }) => addresses).join('');
     // Each letter is an endpoint and each word a slice of at most three endpoints. In the expected writes,
     // `+def` creates a slice, `bc=bcd` updates a slice, and `-b` deletes a slice.
     for (const [existingSlices, desiredEndpoints, expected] of [
@@ -40,14 +40,14 @@ t.test(
       ['b a', '', 'a= -b'],
     ] as const) {
       const { create, update, remove } = planSlices(
-        existingSlices.split(' ').map((name) => slice(name)),
+        existingSlices.split(' ').map((name) => makeSlice(name)),
         [makeGroup(desiredEndpoints)],
         3,
         () => true,
       );
       const writes = [
-        ...create.map((group) => `+${textOf(group)}`),
-        ...update.map(({ slice: { metadata }, group }) => `${metadata.name}=${textOf(group)}`),
+        ...create.map((group) => `+${formatGroup(group)}`),
+        ...update.map(({ slice: { metadata }, group }) => `${metadata.name}=${formatGroup(group)}`),
         ...remove.map(({ metadata }) => `-${metadata.name}`),
       ];
       t.equal(writes.join(' '), expected);
@@ -57,13 +57,13 @@ t.test(
 
 t.test('a slice is reused only if the Service owns it and the type of address is the same', async (t) => {
   for (const [objects, expected] of [
-    [[service, slice('s')], 'PUT'],
-    [[service, { ...slice('s'), addressType: 'IPv6' }], 'POST DELETE'],
-    [[service, slice('s', ownedBy(service, { uid: 'earlier' }))], 'POST DELETE'],
-    [[service, slice('s', deletionMetadata)], 'POST'],
+    [[service, makeSlice('s')], 'PUT'],
+    [[service, { ...makeSlice('s'), addressType: 'IPv6' }], 'POST DELETE'],
+    [[service, makeSlice('s', ownedBy(service, { uid: 'earlier' }))], 'POST DELETE'],
+    [[service, makeSlice('s', deletionMetadata)], 'POST'],
     [[{ ...service, ...baseObject('Service', 'web', deletionMetadata) }], ''],
-    [[slice('s')], 'DELETE'],
-    [[slice('s', { ownerReferences: undefined })], ''],
+    [[makeSlice('s')], 'DELETE'],
+    [[makeSlice('s', { ownerReferences: undefined })], ''],
   ] as const) {
     const writes = await new Scene(endpointSliceController, node, podInState('Ready', 'x'), ...objects).run();
     t.equal(writes.map((write) => write.split(' ')[0]).join(' '), expected);
@@ -77,7 +77,7 @@ t.test('the controller waits up to two seconds for its last write to appear in t
     [await scene.put(podInState('Ready', 'x')).run(1_900), await scene.run(100)],
     [[], ['POST endpointslices']],
   );
-  t.hasStrict(scene.written('POST'), { endpoints: [{ nodeName: 'a', zone: 'east' }] });
+  t.hasStrict(scene.lastWrite('POST'), { endpoints: [{ nodeName: 'a', zone: 'east' }] });
 });
 
 t.test('a pod is left out and reported until its Node exists', async (t) => {
@@ -88,16 +88,16 @@ t.test('a pod is left out and reported until its Node exists', async (t) => {
     podInState('Failed', 'ended'),
   );
   await scene.run();
-  t.strictSame(scene.written('POST')?.endpoints, []);
+  t.strictSame(scene.lastWrite('POST')?.endpoints, []);
   t.match(scene.events, [/default\/web: skipping Pod x for Service default\/web: Node a Not Found$/]);
   await scene.put(node).run(2_100);
-  t.hasStrict(scene.written('POST'), { endpoints: [{ targetRef: { name: 'x' } }] });
+  t.hasStrict(scene.lastWrite('POST'), { endpoints: [{ targetRef: { name: 'x' } }] });
 });
 
 t.test('a refused write causes an Event, and a conflict does not', async (t) => {
   for (const [slices, reason, expected] of [
     [[], 'Forbidden', /failed to create/],
-    [[slice('s')], 'Forbidden', /failed to update s/],
+    [[makeSlice('s')], 'Forbidden', /failed to update s/],
     [[], 'Conflict', /^$/],
   ] as const) {
     const scene = new Scene(endpointSliceController, service, ...slices);
@@ -112,7 +112,7 @@ t.test('each change of the ready endpoints is recorded with its likely cause', a
     endpointSliceController,
     service,
     node,
-    slice('xy'),
+    makeSlice('xy'),
     podInState('Running', 'y'),
     podInState('Ready', 'z'),
   );
@@ -132,5 +132,5 @@ t.test('publishNotReadyAddresses also publishes a pod without a Node', async (t)
   const spec = { publishNotReadyAddresses: true, ...service.spec };
   const scene = new Scene(endpointSliceController, { ...service, spec }, podInState('Running', 'x'));
   await scene.run();
-  t.hasStrict(scene.written('POST'), { endpoints: [{ conditions: { ready: true, serving: false } }] });
+  t.hasStrict(scene.lastWrite('POST'), { endpoints: [{ conditions: { ready: true, serving: false } }] });
 });

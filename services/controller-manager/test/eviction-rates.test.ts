@@ -14,7 +14,7 @@ t.test('a zone is remembered only until its next eviction is allowed', async (t)
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
   const rates = new EvictionRateLimiter(world);
-  const evictIn = (zone: string) => rates.take(nodeInZone(zone), [nodeInZone(zone)]);
+  const evictIn = (zone: string) => rates.tryAcquire(nodeInZone(zone), [nodeInZone(zone)]);
   for (let index = 0; index < 100; index += 1) evictIn(`zone-${index}`);
   t.equal(evictIn('zone-0'), false);
   await Promise.all([world.timers.sleep(10_000), simulation.run({ untilMs: 11_000 })]);

@@ -6,9 +6,9 @@ import t from 'tap';
 import { garbageCollector } from '../src/controllers/garbage-collector.js';
 import { deletionMetadata, baseObject, type Metadata, ownedBy, Scene } from './scene.js';
 
-const secret = (name: string, metadata: Metadata = {}) => baseObject('Secret', name, metadata);
-const owner = secret('owner');
-const foregroundDeletingOwner = secret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deletionMetadata });
+const makeSecret = (name: string, metadata: Metadata = {}) => baseObject('Secret', name, metadata);
+const owner = makeSecret('owner');
+const foregroundDeletingOwner = makeSecret('owner', { finalizers: ['other', 'foregroundDeletion'], ...deletionMetadata });
 const blockingReference = ownedBy(owner, { blockOwnerDeletion: true });
 
 /**
@@ -20,12 +20,12 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
   [
     'an owner with other finalizers keeps its dependents',
     blockingReference,
-    [secret('owner', { finalizers: ['x'], ...deletionMetadata })],
+    [makeSecret('owner', { finalizers: ['x'], ...deletionMetadata })],
   ],
   [
     'the finalizer alone starts no deletion',
     blockingReference,
-    [secret('owner', { finalizers: ['foregroundDeletion'] })],
+    [makeSecret('owner', { finalizers: ['foregroundDeletion'] })],
   ],
   ['a reference with a wrong name has no owner', ownedBy(owner, { name: 'other' }), [owner], 'Background'],
   ['a reference with a wrong kind has no owner', ownedBy(owner, { kind: 'Pod' }), [owner], 'Background'],
@@ -39,28 +39,28 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
   [
     'a foreground deletion continues down a chain',
     blockingReference,
-    [foregroundDeletingOwner, secret('leaf', ownedBy(secret('x')))],
+    [foregroundDeletingOwner, makeSecret('leaf', ownedBy(makeSecret('x')))],
     'Foreground',
   ],
-  ['a background deletion propagates', blockingReference, [secret('leaf', ownedBy(secret('x')))], 'Background'],
+  ['a background deletion propagates', blockingReference, [makeSecret('leaf', ownedBy(makeSecret('x')))], 'Background'],
   ['the end of a chain is deleted at once', blockingReference, [foregroundDeletingOwner], 'Background'],
 ];
 for (const [title, metadata, otherObjects, policy] of cases)
   t.test(title, async (t) => {
-    const scene = new Scene(garbageCollector, secret('x', metadata), ...otherObjects);
+    const scene = new Scene(garbageCollector, makeSecret('x', metadata), ...otherObjects);
     t.strictSame([...new Set(await scene.run())], policy === undefined ? [] : ['DELETE secrets/x']);
-    t.equal(scene.written('DELETE')?.propagationPolicy, policy);
+    t.equal(scene.lastWrite('DELETE')?.propagationPolicy, policy);
   });
 
 t.test('a foreground deletion deletes all dependents, but waits only for blocking ones', async (t) => {
   const scene = new Scene(
     garbageCollector,
     owner,
-    secret('loose', ownedBy(owner)),
-    secret('slow', { ...blockingReference, ...deletionMetadata }),
+    makeSecret('loose', ownedBy(owner)),
+    makeSecret('slow', { ...blockingReference, ...deletionMetadata }),
   );
   await scene.run();
   t.strictSame(await scene.put(foregroundDeletingOwner).run(), ['DELETE secrets/loose']);
-  t.strictSame(await scene.put(secret('slow', deletionMetadata)).run(), ['PATCH secrets/owner']);
-  t.strictSame(scene.written('PATCH')?.metadata.finalizers, ['other']);
+  t.strictSame(await scene.put(makeSecret('slow', deletionMetadata)).run(), ['PATCH secrets/owner']);
+  t.strictSame(scene.lastWrite('PATCH')?.metadata.finalizers, ['other']);
 });

@@ -19,14 +19,14 @@ import { renewNodeLease } from '@kubelab/client';
 import t from 'tap';
 import { kindOfCrd } from '../src/custom-kinds.js';
 import { chooseControllers } from '../src/start.js';
-import { TestCluster, template } from './harness.js';
+import { TestCluster, makePodTemplate } from './harness.js';
 
 const labels = { app: 'web' };
 const makeDeployment = (): Deployment => ({
   apiVersion: 'apps/v1',
   kind: 'Deployment',
   metadata: { name: 'web', namespace: 'default' },
-  spec: { replicas: 2, selector: { matchLabels: labels }, template: template(labels) },
+  spec: { replicas: 2, selector: { matchLabels: labels }, template: makePodTemplate(labels) },
 });
 const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
   TestCluster.start(t, {
@@ -231,8 +231,8 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
         data?.['ca.crt']?.startsWith('-----BEGIN') === true,
     );
   });
-  const spec = makeDeployment();
-  await cluster.create<Deployment>(deploymentKind, { ...spec, metadata: { name: 'web', namespace: 'team' } });
+  const webDeployment = makeDeployment();
+  await cluster.create<Deployment>(deploymentKind, { ...webDeployment, metadata: { name: 'web', namespace: 'team' } });
   await cluster.waitUntil('pods', async () => {
     const pods = await cluster.listPods();
     return pods.length === 2 && pods.every(({ status }) => status?.phase === 'Running');
@@ -311,8 +311,8 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
     const storedCrd = await cluster.get<CustomResourceDefinition>(crdKind, definition.metadata.name);
     return kindOfCrd(storedCrd) !== undefined;
   });
-  const team: Namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'team' } };
-  await cluster.create<Namespace>(namespaceKind, team);
+  const teamNamespace: Namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'team' } };
+  await cluster.create<Namespace>(namespaceKind, teamNamespace);
   await cluster.delete(namespaceKind, 'team');
   await cluster.waitUntil('gone', async () => (await cluster.find(namespaceKind, 'team')) === undefined);
   t.strictSame([listCount, cluster.errors], [3, []]);

@@ -46,12 +46,12 @@ export class TestCluster extends SimulatedCluster {
   readonly options: ControllerOptions;
   /** All versions of all pods, in order. */
   readonly podHistory: Pod[] = [];
-  readonly #stopping = new AbortController();
+  readonly #stopController = new AbortController();
   readonly #informers: { stop(): void }[] = [];
   #controllersStopped: Promise<void> = Promise.resolve();
 
-  private constructor(simulated: SimulatedApiserver, options: ControllerOptions) {
-    super(simulated);
+  private constructor(apiserverSimulation: SimulatedApiserver, options: ControllerOptions) {
+    super(apiserverSimulation);
     this.options = options;
   }
 
@@ -60,15 +60,15 @@ export class TestCluster extends SimulatedCluster {
     t: { teardown(cleanUp: () => Promise<void>): unknown },
     setup: ClusterSetup,
   ): Promise<TestCluster> {
-    const simulated = await simulateApiserver(setup.seed, setup.serviceCidr, setup.kubernetesVersion);
+    const apiserverSimulation = await simulateApiserver(setup.seed, setup.serviceCidr, setup.kubernetesVersion);
     const options = {
       nodeMonitorGraceMs: 40_000,
-      caPem: simulated.caPem,
+      caPem: apiserverSimulation.caPem,
       localVolumeDir: '/volumes',
       ...setup.options,
     };
-    const cluster = new TestCluster(simulated, options);
-    await cluster.waitUntil('the apiserver is ready', () => simulated.apiserver.ready());
+    const cluster = new TestCluster(apiserverSimulation, options);
+    await cluster.waitUntil('the apiserver is ready', () => apiserverSimulation.apiserver.ready());
     for (const name of setup.nodes ?? ['node-1']) await cluster.addNode(name);
     if (setup.podBehavior !== undefined) cluster.#startFakeKubelets(setup.podBehavior);
     await setup.beforeControllers?.(cluster);
@@ -88,7 +88,7 @@ export class TestCluster extends SimulatedCluster {
       withInterceptors(transport, rejectRequest ?? (() => undefined), mockResponse ?? (() => undefined)),
     );
     const events = new EventRecorder({ world, log, client, component: 'kube-controller-manager' });
-    this.#controllersStopped = runControllers(enabledControllers, { world, log, client, events, options }, this.#stopping.signal);
+    this.#controllersStopped = runControllers(enabledControllers, { world, log, client, events, options }, this.#stopController.signal);
   }
 
   /** Returns the pods, sorted by name. */
@@ -115,7 +115,7 @@ export class TestCluster extends SimulatedCluster {
   }
 
   async #stop(): Promise<void> {
-    this.#stopping.abort();
+    this.#stopController.abort();
     for (const informer of this.#informers) informer.stop();
     await this.runUntilDone(() => this.#controllersStopped);
     await this.runUntilDone(() => this.apiserver.stop());
@@ -265,7 +265,7 @@ class FakeKubelet {
 }
 
 /** Returns a valid pod template. */
-export function template(labels: Record<string, string>, specOverrides: Record<string, unknown> = {}) {
+export function makePodTemplate(labels: Record<string, string>, specOverrides: Record<string, unknown> = {}) {
   return {
     metadata: { name: '', labels },
     spec: { containers: [{ name: 'main', image: 'node:1' }], ...specOverrides },

@@ -19,26 +19,26 @@ import {
   podInState,
   Scene,
   sceneStartMs,
-  workload,
+  workloadSpec,
 } from './scene.js';
 
 type Spec = Partial<NonNullable<Job['spec']>>;
 const makeJob = (spec: Spec = {}, status: Job['status'] = {}): Job => ({
   ...baseObject('Job', 'work'),
-  spec: { ...workload, ...spec },
+  spec: { ...workloadSpec, ...spec },
   status: { startTime: atSecond(-10), ...status },
 });
 const makePod = (state: string, name = 'x', metadata: Metadata = {}) =>
   podInState(state, name, { finalizers: [trackingFinalizer], ...ownedBy(makeJob()), ...metadata });
 const indexedSpec = { completionMode: 'Indexed', completions: 3, parallelism: 3 };
-const withIndex = (index: number, overrides = {}) => ({
+const indexMetadata = (index: number, overrides = {}) => ({
   annotations: { [completionIndexKey]: String(index), ...overrides },
 });
 const policyForUnreadyPods = (action: string) => ({
   podFailurePolicy: { rules: [{ action, onPodConditions: [{ type: 'Ready', status: 'False' }] }] },
 });
 
-function withContainers(phase: string, ...statuses: object[]): Pod {
+function podWithContainers(phase: string, ...statuses: object[]): Pod {
   const containerStatuses = statuses.map((overrides) => ({
     name: 'main',
     image: '',
@@ -56,7 +56,7 @@ const exitedStatus = (exitCode: number, seconds = 0) => ({
 t.test('a Job fails or succeeds exactly when a limit or success criterion is reached', async (t) => {
   const makeOnFailureJob = (backoffLimit: number) =>
     makeJob({ backoffLimit, template: { spec: { containers: [], restartPolicy: 'OnFailure' } } });
-  const makeRestartedPod = (phase: string) => withContainers(phase, { restartCount: 1 });
+  const makeRestartedPod = (phase: string) => podWithContainers(phase, { restartCount: 1 });
   const needsTwoIndexes = { successPolicy: { rules: [{ succeededIndexes: '0,2' }] }, ...indexedSpec };
   // Each case has a Job, its pods, and the expected reason. Without a reason, the Job keeps running. Every
   // Job started 10 s ago.
@@ -100,7 +100,7 @@ t.test('the first matching rule of a podFailurePolicy applies, and exit code 0 m
   const actionFor = (failedPod: Pod) => matchFailurePolicy(makeJob({ podFailurePolicy: { rules } }), failedPod).action;
   const containers = [{}, exitedStatus(0), exitedStatus(1), exitedStatus(2), { name: 'side', ...exitedStatus(2) }, exitedStatus(3)];
   t.equal(
-    containers.map((status) => actionFor(withContainers('Failed', status))).join(),
+    containers.map((status) => actionFor(podWithContainers('Failed', status))).join(),
     'Count,Count,Count,Count,FailIndex,FailJob',
   );
   for (const [type, status, action] of [
@@ -140,22 +140,22 @@ t.test(
       [1, 2, 6, 7, 9].map((count) => backoffSecondsAfter(...makeFailedPods(count))),
       [10, 20, 320, 600, 600],
     );
-    t.equal(backoffSecondsAfter(withContainers('Failed', exitedStatus(1, 3), exitedStatus(1, 7)), ...makeFailedPods(1)), 27);
+    t.equal(backoffSecondsAfter(podWithContainers('Failed', exitedStatus(1, 3), exitedStatus(1, 7)), ...makeFailedPods(1)), 27);
     t.equal(
       backoffSecondsAfter(
         makePod('Ready', 'x', { deletionTimestamp: atSecond(35), deletionGracePeriodSeconds: 30 }),
       ),
       15,
     );
-    t.equal(backoffSecondsAfter(withContainers('Succeeded', exitedStatus(0, 1)), ...makeFailedPods(3)), 0);
+    t.equal(backoffSecondsAfter(podWithContainers('Succeeded', exitedStatus(0, 1)), ...makeFailedPods(3)), 0);
   },
 );
 
 t.test('each index has its own backoff, and a replacement pod inherits the failure counts', async (t) => {
   const pods = [
-    makePod('Failed', 'x', withIndex(0, { [indexFailureKey]: '1', [indexIgnoredKey]: '1' })),
-    makePod('Failed', 'y', withIndex(0)),
-    makePod('Failed', 'z', withIndex(1)),
+    makePod('Failed', 'x', indexMetadata(0, { [indexFailureKey]: '1', [indexIgnoredKey]: '1' })),
+    makePod('Failed', 'y', indexMetadata(0)),
+    makePod('Failed', 'z', indexMetadata(1)),
   ];
   const summarizePlan = (action: string, seconds: number) => {
     const testJob = makeJob({ ...indexedSpec, completions: 2, backoffLimitPerIndex: 2, ...policyForUnreadyPods(action) });
@@ -188,8 +188,8 @@ t.test(
       const scene = new Scene(
         jobController,
         makeJob(spec),
-        makePod('Ready', 'kept', withIndex(0)),
-        makePod('Running', 'x', withIndex(index)),
+        makePod('Ready', 'kept', indexMetadata(0)),
+        makePod('Running', 'x', indexMetadata(index)),
       );
       t.strictSame(await scene.run(), ['PATCH pods/x', 'DELETE pods/x']);
       t.hasStrict(scene.status, { active: 1, ready: 1, terminating: 1, failed: 0 });
@@ -233,7 +233,7 @@ t.test('the finalizer is removed from pods that no running job will count', asyn
   );
   t.strictSame((await scene.run()).sort(), ['PATCH pods/earlier', 'PATCH pods/orphan', 'PATCH pods/own']);
   t.strictSame(
-    ['orphan', 'own'].map((name) => scene.written(name)?.metadata.resourceVersion !== undefined),
+    ['orphan', 'own'].map((name) => scene.lastWrite(name)?.metadata.resourceVersion !== undefined),
     [true, false],
   );
 });
@@ -258,17 +258,17 @@ t.test('an indexed pod does not repeat a finalizer or JOB_COMPLETION_INDEX from 
 t.test('the pods of a job without indexes have neither an index nor a hostname', async (t) => {
   const scene = new Scene(jobController, makeJob());
   await scene.run();
-  const createdPod = scene.written('POST pods');
+  const createdPod = scene.lastWrite('POST pods');
   t.strictSame(
     [createdPod?.metadata.generateName, createdPod?.metadata.annotations, createdPod?.spec],
-    ['work-', undefined, workload.template.spec],
+    ['work-', undefined, workloadSpec.template.spec],
   );
 });
 
 t.test("an index's failed pod keeps its finalizer until its successor exists", async (t) => {
-  const [testJob, failedPod] = [makeJob({ backoffLimitPerIndex: 1, ...indexedSpec }), makePod('Failed', 'x', withIndex(0))];
+  const [testJob, failedPod] = [makeJob({ backoffLimitPerIndex: 1, ...indexedSpec }), makePod('Failed', 'x', indexMetadata(0))];
   t.strictSame(countPods(testJob, [failedPod]).podsToRelease, []);
-  t.strictSame(countPods(testJob, [failedPod, makePod('Running', 'y', withIndex(0))]).podsToRelease, [failedPod]);
+  t.strictSame(countPods(testJob, [failedPod, makePod('Running', 'y', indexMetadata(0))]).podsToRelease, [failedPod]);
 });
 
 t.test('a pod that appears after the deletion of its job loses its finalizer', async (t) => {

@@ -25,9 +25,9 @@ const exitsWith = (exitCode = 0, exitAfterMs = 2_000): PodBehavior => ({
 });
 const startCluster = (t: Parameters<typeof TestCluster.start>[0], podBehavior: (pod: Pod) => PodBehavior = () => exitsWith()) =>
   TestCluster.start(t, { controllers: ['job', 'ttl-after-finished', 'garbage-collector'], podBehavior });
-const status = async (cluster: TestCluster) => (await cluster.get<Job>(jobKind, 'work')).status;
+const getStatus = async (cluster: TestCluster) => (await cluster.get<Job>(jobKind, 'work')).status;
 const findTrueCondition = async (cluster: TestCluster, type: string) =>
-  (await status(cluster))?.conditions?.find((entry) => entry.type === type && entry.status === 'True');
+  (await getStatus(cluster))?.conditions?.find((entry) => entry.type === type && entry.status === 'True');
 const completionIndexOf = (pod: Pod) => Number(pod.metadata.annotations?.['batch.kubernetes.io/job-completion-index']);
 const countCreatedPods = (cluster: TestCluster) =>
   new Set(cluster.podHistory.map((pod) => pod.metadata.uid)).size;
@@ -45,7 +45,7 @@ t.test(
     });
     t.equal(maxActive, 2);
     t.equal(countCreatedPods(cluster), 5);
-    const finalStatus = await status(cluster);
+    const finalStatus = await getStatus(cluster);
     t.match(finalStatus, { succeeded: 5, ready: 0, uncountedTerminatedPods: {} });
     t.equal(finalStatus?.active, undefined);
     t.ok(finalStatus?.completionTime);
@@ -89,7 +89,7 @@ t.test('without completions, the first success completes the job', async (t) => 
   await cluster.create(jobKind, makeJob({ parallelism: 3 }));
   await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
   t.equal(countCreatedPods(cluster), 3, 'no pod was recreated');
-  t.equal((await status(cluster))?.succeeded, 3);
+  t.equal((await getStatus(cluster))?.succeeded, 3);
 });
 
 t.test('failed pods are replaced with growing delays, up to backoffLimit', async (t) => {
@@ -101,7 +101,7 @@ t.test('failed pods are replaced with growing delays, up to backoffLimit', async
     message: 'Job has reached the specified backoff limit',
   });
   t.equal(countCreatedPods(cluster), 3);
-  t.equal((await status(cluster))?.failed, 3);
+  t.equal((await getStatus(cluster))?.failed, 3);
   t.match(await cluster.events('BackoffLimitExceeded'), [/Job has reached the specified backoff limit/]);
   const creationTimesMs = (await cluster.listPods())
     .map((pod) => Date.parse(pod.metadata.creationTimestamp ?? ''))
@@ -118,7 +118,7 @@ t.test(
     );
     await cluster.create(jobKind, makeJob({ completionMode: 'Indexed', completions: 3, parallelism: 3 }));
     await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
-    t.match(await status(cluster), { completedIndexes: '0-2', succeeded: 3, failed: 1 });
+    t.match(await getStatus(cluster), { completedIndexes: '0-2', succeeded: 3, failed: 1 });
     const firstPod = (await cluster.listPods()).find((pod) => completionIndexOf(pod) === 0);
     t.match(firstPod?.metadata.name, /^work-0-[a-z0-9]{5}$/);
     t.equal(firstPod?.spec?.hostname, 'work-0');
@@ -134,7 +134,7 @@ t.test('backoffLimitPerIndex: an index that fails permanently does not affect th
     makeJob({ completionMode: 'Indexed', completions: 3, parallelism: 3, backoffLimitPerIndex: 1 }),
   );
   await cluster.waitUntil('failed', async () => (await findTrueCondition(cluster, 'Failed')) !== undefined);
-  t.match(await status(cluster), { completedIndexes: '0,2', failedIndexes: '1', failed: 2, succeeded: 2 });
+  t.match(await getStatus(cluster), { completedIndexes: '0,2', failedIndexes: '1', failed: 2, succeeded: 2 });
   t.match(await findTrueCondition(cluster, 'Failed'), { reason: 'FailedIndexes', message: 'Job has failed indexes' });
 });
 
@@ -160,7 +160,7 @@ t.test('podFailurePolicy Ignore does not count failures', async (t) => {
     attemptCount = countCreatedPods(cluster);
     return (await findTrueCondition(cluster, 'Complete')) !== undefined;
   });
-  t.equal((await status(cluster))?.failed, undefined);
+  t.equal((await getStatus(cluster))?.failed, undefined);
 });
 
 t.test('successPolicy: enough successful indexes complete the job and stop the other pods', async (t) => {
@@ -175,30 +175,30 @@ t.test('successPolicy: enough successful indexes complete the job and stop the o
     reason: 'SuccessPolicy',
     message: 'Matched rules at index 0',
   });
-  t.match(await status(cluster), { succeeded: 1, completedIndexes: '0' });
-  t.equal((await status(cluster))?.failed, undefined, 'pods that the Job stopped do not count as failed');
+  t.match(await getStatus(cluster), { succeeded: 1, completedIndexes: '0' });
+  t.equal((await getStatus(cluster))?.failed, undefined, 'pods that the Job stopped do not count as failed');
 });
 
 t.test('suspend stops the pods without counting them, resume starts them again', async (t) => {
   const cluster = await startCluster(t, () => exitsWith(0, 5_000));
   await cluster.create(jobKind, makeJob({ parallelism: 2, completions: 2 }));
-  await cluster.waitUntil('2 active', async () => (await status(cluster))?.active === 2);
-  const { startTime = '' } = (await status(cluster)) ?? {};
+  await cluster.waitUntil('2 active', async () => (await getStatus(cluster))?.active === 2);
+  const { startTime = '' } = (await getStatus(cluster)) ?? {};
   await cluster.patch(jobKind, 'work', { spec: { suspend: true } });
   await cluster.waitUntil('none', async () => (await cluster.listPods()).length === 0);
   await cluster.advance(1_000);
   t.ok(await findTrueCondition(cluster, 'Suspended'));
-  const suspended = await status(cluster);
-  t.equal(suspended?.startTime, startTime);
-  t.equal(suspended?.failed, undefined);
+  const suspendedStatus = await getStatus(cluster);
+  t.equal(suspendedStatus?.startTime, startTime);
+  t.equal(suspendedStatus?.failed, undefined);
   await cluster.patch(jobKind, 'work', { spec: { suspend: false } });
   await cluster.waitUntil('complete', async () => (await findTrueCondition(cluster, 'Complete')) !== undefined);
   t.strictSame(
     (await cluster.events()).filter((event) => /^(Suspended|Resumed)/.test(event)),
     ['Suspended: Job suspended', 'Resumed: Job resumed'],
   );
-  t.not((await status(cluster))?.startTime, startTime);
-  t.equal((await status(cluster))?.succeeded, 2);
+  t.not((await getStatus(cluster))?.startTime, startTime);
+  t.equal((await getStatus(cluster))?.succeeded, 2);
 });
 
 t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
@@ -217,12 +217,12 @@ t.test('activeDeadlineSeconds terminates a job and its pods', async (t) => {
 t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (t) => {
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 20_000 }));
   await cluster.create(jobKind, makeJob({ podReplacementPolicy: 'Failed' }));
-  await cluster.waitUntil('1 active', async () => (await status(cluster))?.ready === 1);
+  await cluster.waitUntil('1 active', async () => (await getStatus(cluster))?.ready === 1);
   const [firstPod] = await cluster.listPods();
   await cluster.delete(podKind, firstPod?.metadata.name ?? '');
   await cluster.advance(10_000);
   t.equal((await cluster.listPods()).length, 1);
-  t.match(await status(cluster), { terminating: 1 });
+  t.match(await getStatus(cluster), { terminating: 1 });
   await cluster.waitUntil('another', async () => countCreatedPods(cluster) === 2);
 });
 
@@ -242,10 +242,10 @@ t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere 
 });
 
 t.test('a crash between the two steps of counting pods loses none and counts none twice', async (t) => {
-  const pod = (uid: string, phase: string, tracked: boolean): Pod => ({
+  const pod = (uid: string, phase: string, hasFinalizer: boolean): Pod => ({
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { name: uid, uid, ...(tracked ? { finalizers: [trackingFinalizer] } : {}) },
+    metadata: { name: uid, uid, ...(hasFinalizer ? { finalizers: [trackingFinalizer] } : {}) },
     status: { phase },
   });
   const firstCount = countPods(makeJob(), [pod('a', 'Succeeded', true), pod('b', 'Failed', true)]);
@@ -309,5 +309,5 @@ t.test('an index keeps its number of failures although its failed pod is deleted
   await cluster.delete(podKind, (await cluster.listPods())[0]?.metadata.name ?? '');
   await cluster.advance(15_000);
   t.equal(countCreatedPods(cluster), 2);
-  t.match(await status(cluster), { failed: 2, failedIndexes: '0' });
+  t.match(await getStatus(cluster), { failed: 2, failedIndexes: '0' });
 });

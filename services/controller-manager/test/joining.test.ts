@@ -40,7 +40,7 @@ t.test("nodes get pod CIDRs once a range is configured, and a deleted node's CID
 
 t.test('cluster-info has a signature for each signing token, until the token expires', async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['bootstrap-signer', 'token-cleaner'] });
-  const token = (id: string, extraData: Record<string, string>) =>
+  const createToken = (id: string, extraData: Record<string, string>) =>
     cluster.create(secretKind, {
       apiVersion: 'v1',
       kind: 'Secret',
@@ -49,8 +49,8 @@ t.test('cluster-info has a signature for each signing token, until the token exp
       stringData: { 'token-id': id, 'token-secret': '0123456789abcdef', ...extraData },
     });
   const expiration = new Date(cluster.world.clock.nowMs() + 60_000).toISOString();
-  await token('abcdef', { 'usage-bootstrap-signing': 'true', expiration });
-  await token('silent', { 'usage-bootstrap-authentication': 'true' });
+  await createToken('abcdef', { 'usage-bootstrap-signing': 'true', expiration });
+  await createToken('silent', { 'usage-bootstrap-authentication': 'true' });
   await cluster.create(configMapKind, {
     apiVersion: 'v1',
     kind: 'ConfigMap',
@@ -72,7 +72,7 @@ t.test("only kubelab's kubelets are monitored for process exits, not upstream ku
   const watchProcess = () => {
     throw new Error('watched');
   };
-  const limits = { silenceMs: 40_000, restartGraceMs: 5_000 };
+  const limits = { heartbeatTimeoutMs: 40_000, restartGraceMs: 5_000 };
   const heartbeats = new NodeHeartbeats({ world, watchProcess }, { limits, checkIntervalMs: 1_000 });
   const makeNode = (kubeletVersion: string): Node =>
     JSON.parse(

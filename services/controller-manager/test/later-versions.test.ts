@@ -19,10 +19,10 @@ import { podCertificateCleaner } from '../src/controllers/auth/certificates.js';
 import { controllers } from '../src/controllers/index.js';
 import { kindOfCrd } from '../src/custom-kinds.js';
 import * as kinds from '../src/kinds.js';
-import { type ClusterSetup, TestCluster, template } from './harness.js';
+import { type ClusterSetup, TestCluster, makePodTemplate } from './harness.js';
 import { baseObject, Scene } from './scene.js';
 
-const workload = { selector: { matchLabels: { app: 'web' } }, template: template({ app: 'web' }) };
+const workload = { selector: { matchLabels: { app: 'web' } }, template: makePodTemplate({ app: 'web' }) };
 
 async function startCluster(t: Test, controllerNames: readonly string[], overrides: Partial<ClusterSetup> = {}) {
   const podBehavior = () => ({ readyAfterMs: 100, stopAfterMs: 5_000 });
@@ -68,7 +68,7 @@ t.test('workload statuses follow the rules of later Kubernetes versions', async 
   t.has(await statusAfter(1_000, deploymentKind, 'web'), { replicas: 1, terminatingReplicas: 2 });
   t.hasStrict(await statusAfter(6_000, deploymentKind, 'web'), { terminatingReplicas: 0 });
 
-  await create(kinds.jobKind, 'job', { template: template({}, { restartPolicy: 'Never' }) });
+  await create(kinds.jobKind, 'job', { template: makePodTemplate({}, { restartPolicy: 'Never' }) });
   for (const suspend of [true, false]) {
     await cluster.patch(kinds.jobKind, 'job', { spec: { suspend } });
     await cluster.advance(7_000);
@@ -87,17 +87,17 @@ t.test('workload statuses follow the rules of later Kubernetes versions', async 
 t.test('a PVC has the Unused condition while no pod references it', async (t) => {
   const { cluster, create, statusAfter } = await startCluster(t, ['persistentvolumeclaim-unused']);
   const kind = kinds.persistentVolumeClaimKind;
-  const unused = (status: string) => ({ conditions: [{ type: 'Unused', status }] });
+  const unusedStatus = (status: string) => ({ conditions: [{ type: 'Unused', status }] });
   await create(kind, 'data', { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } });
-  t.has(await statusAfter(1, kind, 'data'), unused('True'));
+  t.has(await statusAfter(1, kind, 'data'), unusedStatus('True'));
   await create(
     podKind,
     'db',
-    template({}, { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }).spec,
+    makePodTemplate({}, { volumes: [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }] }).spec,
   );
-  t.has(await statusAfter(1, kind, 'data'), unused('False'));
+  t.has(await statusAfter(1, kind, 'data'), unusedStatus('False'));
   await cluster.delete(podKind, 'db');
-  t.has(await statusAfter(6_000, kind, 'data'), unused('True'));
+  t.has(await statusAfter(6_000, kind, 'data'), unusedStatus('True'));
 });
 
 t.test('the CA is published as the only bundle of its signer', async (t) => {
@@ -118,16 +118,16 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
     rejectRequest: ({ method }) => (method === 'PATCH' ? rejectionMessage : undefined),
   });
   const schema = { openAPIV3Schema: { type: 'object' } };
-  const versions = (stored: string) =>
-    ['v1', 'v2'].map((name) => ({ name, served: true, storage: name === stored, schema }));
+  const makeVersions = (storageVersion: string) =>
+    ['v1', 'v2'].map((name) => ({ name, served: true, storage: name === storageVersion, schema }));
   const [group, name, names] = ['example.com', 'toys.example.com', { plural: 'toys', kind: 'Toy' }];
-  await create(crdKind, name, { group, names, scope: 'Namespaced', versions: versions('v1') });
+  await create(crdKind, name, { group, names, scope: 'Namespaced', versions: makeVersions('v1') });
   const getCrd = () => cluster.get<CustomResourceDefinition>(crdKind, name);
-  const toys = kindOfCrd(await getCrd());
-  if (toys === undefined) throw new Error('the definition is not established');
-  const oldObject = await create(toys, 'old', {});
-  await cluster.patch(crdKind, name, { spec: { versions: versions('v2') } });
-  const newObject = await create(toys, 'fresh', {});
+  const toyKind = kindOfCrd(await getCrd());
+  if (toyKind === undefined) throw new Error('the definition is not established');
+  const oldObject = await create(toyKind, 'old', {});
+  await cluster.patch(crdKind, name, { spec: { versions: makeVersions('v2') } });
+  const newObject = await create(toyKind, 'fresh', {});
   const migrate = async (migration: string, resource = 'toys') => {
     await create(kinds.migrationKind, migration, { resource: { group, resource } });
     await cluster.advance(62_000);
@@ -141,8 +141,8 @@ t.test('a migration rewrites old objects, and prunes storedVersions only if it s
   t.equal(await migrate('refused'), 'Failed v1,v2');
   rejectionMessage = undefined;
   t.equal(await migrate('again'), 'Succeeded v2');
-  t.not((await cluster.get(toys, 'old')).metadata.resourceVersion, oldObject.metadata.resourceVersion);
-  t.equal((await cluster.get(toys, 'fresh')).metadata.resourceVersion, newObject.metadata.resourceVersion);
+  t.not((await cluster.get(toyKind, 'old')).metadata.resourceVersion, oldObject.metadata.resourceVersion);
+  t.equal((await cluster.get(toyKind, 'fresh')).metadata.resourceVersion, newObject.metadata.resourceVersion);
 });
 
 t.test('a taint of a device evicts its pod when the toleration expires', async (t) => {
@@ -150,19 +150,19 @@ t.test('a taint of a device evicts its pod when the toleration expires', async (
   const requests = [{ name: 'gpu', exactly: { deviceClassName: 'gpu' } }];
   const claim = await create(kinds.resourceClaimKind, 'gpu', { devices: { requests } });
   const resourceClaims = [{ name: 'gpu', resourceClaimName: 'gpu' }];
-  const { name, uid } = (await create(podKind, 'train', template({}, { resourceClaims }).spec)).metadata;
+  const { name, uid } = (await create(podKind, 'train', makePodTemplate({}, { resourceClaims }).spec)).metadata;
   const tolerations = [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 10 }];
   const results = [{ request: 'gpu', driver: 'example.com', pool: 'a', device: 'gpu-0', tolerations }];
   const status = { allocation: { devices: { results } }, reservedFor: [{ resource: 'pods', name, uid }] };
   await cluster.runUntilDone(() => cluster.client.for(kinds.resourceClaimKind).updateStatus({ ...claim, status }));
-  const taint = (rule: string, effect: string, pool: string) =>
+  const createTaintRule = (rule: string, effect: string, pool: string) =>
     create(kinds.taintRuleKind, rule, { deviceSelector: { pool }, taint: { key: 'hot', effect } });
-  await taint('elsewhere', 'NoExecute', 'b');
-  await taint('trial', 'None', 'a');
+  await createTaintRule('elsewhere', 'NoExecute', 'b');
+  await createTaintRule('trial', 'None', 'a');
   t.match(await statusAfter(20_000, kinds.taintRuleKind, 'trial'), {
     conditions: [{ message: /would evict: 1/ }],
   });
-  await taint('hot', 'NoExecute', 'a');
+  await createTaintRule('hot', 'NoExecute', 'a');
   t.has(await statusAfter(7_000, kinds.taintRuleKind, 'hot'), { conditions: [{ status: 'True' }] });
   t.has(await statusAfter(3_000, kinds.taintRuleKind, 'hot'), { conditions: [{ status: 'False' }] });
   t.match((await cluster.listPods())[0]?.status?.conditions?.at(-1), { reason: 'DeletionByDeviceTaintManager' });

@@ -8,10 +8,10 @@ import t from 'tap';
 import { evictionsPerSecond } from '../src/controllers/nodes/eviction-rates.js';
 import { NodeHeartbeats, resolveNodeTimeouts } from '../src/controllers/nodes/node-heartbeats.js';
 import { nodeLifecycleController } from '../src/controllers/nodes/node-lifecycle.js';
-import { taintsFor } from '../src/controllers/nodes/node-taints.js';
+import { computeTaints } from '../src/controllers/nodes/node-taints.js';
 import { atSecond, baseObject, podInState, Scene } from './scene.js';
 
-const taint = (state: string, effect: string) => ({ key: `node.kubernetes.io/${state}`, effect });
+const makeTaint = (state: string, effect: string) => ({ key: `node.kubernetes.io/${state}`, effect });
 function makeNode(name: string, status = 'True', spec: Node['spec'] = {}, heartbeatAtSecond = 0): Node {
   const conditions = [
     { type: 'Custom', status: 'True' },
@@ -41,7 +41,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
     ],
   });
   t.strictSame(
-    ['x', 'y'].filter((name) => scene.written(`pods/${name}`)),
+    ['x', 'y'].filter((name) => scene.lastWrite(`pods/${name}`)),
     ['x'],
   );
   await scene
@@ -49,7 +49,7 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
       makeNode(
         'a',
         'True',
-        { taints: [taint('unreachable', 'NoExecute'), { key: 'k', effect: 'NoSchedule' }] },
+        { taints: [makeTaint('unreachable', 'NoExecute'), { key: 'k', effect: 'NoSchedule' }] },
         46,
       ),
     )
@@ -66,20 +66,20 @@ t.test('a node is lost after 40 s without a heartbeat, once the Lease watch gets
 });
 
 t.test('at most one node is tainted NoExecute per ten seconds, and none if no node is Ready', async (t) => {
-  const [noSchedule, noExecute] = [taint('not-ready', 'NoSchedule'), taint('not-ready', 'NoExecute')];
-  const unready = (name: string, taints = [noSchedule]) => makeNode(name, 'False', { taints });
-  const scene = new Scene(nodeLifecycleController, unready('a'), unready('b'), makeNode('c'));
+  const [noSchedule, noExecute] = [makeTaint('not-ready', 'NoSchedule'), makeTaint('not-ready', 'NoExecute')];
+  const makeUnreadyNode = (name: string, taints = [noSchedule]) => makeNode(name, 'False', { taints });
+  const scene = new Scene(nodeLifecycleController, makeUnreadyNode('a'), makeUnreadyNode('b'), makeNode('c'));
   t.strictSame(await scene.run(), ['PATCH nodes/a']);
-  scene.put(unready('a', [noSchedule, noExecute]));
+  scene.put(makeUnreadyNode('a', [noSchedule, noExecute]));
   t.strictSame([await scene.run(9_900), await scene.run(200)], [[], ['PATCH nodes/b']]);
-  await scene.put(unready('c')).run(1_000);
-  t.strictSame(scene.written('nodes/a')?.spec, { taints: [noSchedule] });
+  await scene.put(makeUnreadyNode('c')).run(1_000);
+  t.strictSame(scene.lastWrite('nodes/a')?.spec, { taints: [noSchedule] });
 });
 
 t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is small', async (t) => {
   // The rate is reduced if at least three nodes and 55 % of a zone are unhealthy, but not if all are. A zone
   // of up to 50 nodes is small.
-  for (const [unhealthy, nodeCount, expectedRate] of [
+  for (const [unhealthyCount, nodeCount, expectedRate] of [
     [2, 3, 0.1],
     [3, 4, 0],
     [10, 20, 0.1],
@@ -88,22 +88,22 @@ t.test('in a mostly unhealthy zone, evictions slow down, or stop if the zone is 
     [40, 51, 0.01],
     [4, 4, 0.1],
   ] as const) {
-    const nodes = Array.from({ length: nodeCount }, (_, index) => makeNode('n', index < unhealthy ? 'False' : 'True'));
+    const nodes = Array.from({ length: nodeCount }, (_, index) => makeNode('n', index < unhealthyCount ? 'False' : 'True'));
     const nodeInOtherZone = {
       ...makeNode('e'),
       ...baseObject('Node', 'e', { labels: { 'topology.kubernetes.io/zone': 'e' } }),
     };
-    t.equal(evictionsPerSecond('/', [nodeInOtherZone, ...nodes]), expectedRate, `${unhealthy} of ${nodeCount}`);
+    t.equal(evictionsPerSecond('/', [nodeInOtherZone, ...nodes]), expectedRate, `${unhealthyCount} of ${nodeCount}`);
   }
 });
 
 t.test('user-defined taints are preserved, and beta labels are synced with stable labels', async (t) => {
   const taints = [
-    taint('other', 'NoSchedule'),
-    taint('disk-pressure', 'NoExecute'),
-    taint('not-ready', 'PreferNoSchedule'),
+    makeTaint('other', 'NoSchedule'),
+    makeTaint('disk-pressure', 'NoExecute'),
+    makeTaint('not-ready', 'PreferNoSchedule'),
   ];
-  t.strictSame(taintsFor(makeNode('a', 'True', { taints }), true, ''), taints);
+  t.strictSame(computeTaints(makeNode('a', 'True', { taints }), true, ''), taints);
   const labels = {
     'kubernetes.io/os': 'linux',
     'kubernetes.io/arch': 'arm',
@@ -111,7 +111,7 @@ t.test('user-defined taints are preserved, and beta labels are synced with stabl
   };
   const scene = new Scene(nodeLifecycleController, baseObject('Node', 'a', { labels }));
   await scene.run();
-  t.strictSame(scene.written('PATCH')?.metadata.labels, { 'beta.kubernetes.io/os': 'linux' });
+  t.strictSame(scene.lastWrite('PATCH')?.metadata.labels, { 'beta.kubernetes.io/os': 'linux' });
 });
 
 function setUpHeartbeats({ isPortClosed = true } = {}) {
@@ -132,21 +132,21 @@ function setUpHeartbeats({ isPortClosed = true } = {}) {
     };
   };
   const limits = resolveNodeTimeouts({ nodeMonitorGraceMs: 40_000, caPem: '', localVolumeDir: '' });
-  const silence = new NodeHeartbeats(
+  const heartbeats = new NodeHeartbeats(
     { world, watchProcess },
     { limits, checkIntervalMs: 1_000, onKubeletExit: (name) => state.exitedNodes.add(name) },
   );
   /** Returns why a node with this kubelet port is lost, or undefined. */
   const checkNode = (name: string, Port: number, type = 'InternalIP') =>
-    silence.lossReasonOf({
+    heartbeats.lossReasonOf({
       ...baseObject('Node', name),
       status: { addresses: [{ type, address: '127.0.0.1' }], daemonEndpoints: { kubeletEndpoint: { Port } } },
     });
-  return { state, silence, checkNode };
+  return { state, heartbeats, checkNode };
 }
 
 t.test('a node is lost 5 s after its kubelet exits, or 20 s if the kubelet never responded', async (t) => {
-  const { state, silence, checkNode } = setUpHeartbeats();
+  const { state, heartbeats, checkNode } = setUpHeartbeats();
   // `expected` joins the loss reasons of the nodes a and b with a comma. A node that is not lost has an empty
   // reason.
   for (const [nowMs, expected] of [
@@ -158,11 +158,11 @@ t.test('a node is lost 5 s after its kubelet exits, or 20 s if the kubelet never
     state.nowMs = nowMs;
     t.equal([checkNode('a', 1), checkNode('b', 2)].join(), expected);
   }
-  silence.recordHeartbeat('a');
-  silence.forget('b');
+  heartbeats.recordHeartbeat('a');
+  heartbeats.forget('b');
   t.strictSame([checkNode('a', 1), checkNode('b', 2)], [undefined, undefined]);
   t.strictSame(resolveNodeTimeouts({ nodeMonitorGraceMs: 8_000, caPem: '', localVolumeDir: '' }), {
-    silenceMs: 20_000,
+    heartbeatTimeoutMs: 20_000,
     restartGraceMs: 8_000,
   });
 });
@@ -173,10 +173,10 @@ t.test('a heartbeat in flight when its kubelet exited does not delay failure det
     [2_300, false, undefined],
     [7_001, true, undefined],
   ] as const) {
-    const { state, silence, checkNode } = setUpHeartbeats({ isPortClosed });
+    const { state, heartbeats, checkNode } = setUpHeartbeats({ isPortClosed });
     checkNode('a', 1);
     state.nowMs = arrivalMs;
-    silence.recordHeartbeat('a');
+    heartbeats.recordHeartbeat('a');
     await new Promise(setImmediate);
     state.nowMs = 7_001;
     t.equal(checkNode('a', 1), expected);
@@ -184,20 +184,20 @@ t.test('a heartbeat in flight when its kubelet exited does not delay failure det
 });
 
 t.test('a kubelet is watched as long as one of its nodes has its address', async (t) => {
-  const { state, silence, checkNode } = setUpHeartbeats();
+  const { state, heartbeats, checkNode } = setUpHeartbeats();
   const listWatchedPorts = () => [...state.exitCallbacksByPort.keys()];
   for (const [name, port] of Object.entries({ a: 1, b: 1, c: 2, d: 0, e: 65_536 })) checkNode(name, port);
   checkNode('f', 9, 'Hostname');
   for (const simulateExit of state.exitCallbacksByPort.values()) simulateExit();
   t.strictSame([...state.exitedNodes], ['a', 'b']);
-  silence.forget('a');
+  heartbeats.forget('a');
   checkNode('b', 1);
   t.strictSame(listWatchedPorts(), [1, 2]);
   checkNode('b', 3);
   t.strictSame(listWatchedPorts(), [2, 3]);
   for (let port = 10; port < 300; port += 1) checkNode(`n${port}`, port);
   t.equal(listWatchedPorts().length, 256);
-  silence.stop();
+  heartbeats.stop();
   checkNode('a', 1);
   t.strictSame(listWatchedPorts(), []);
 });

@@ -14,7 +14,7 @@ t.test('the incident timeline explains a delayed eviction, unless the node is al
     destination: { write: () => undefined },
     keepsJournal: true,
   });
-  const recorder = new NodeIncidentRecorder(tracer, { restartGraceMs: 5_000, silenceMs: 40_000 });
+  const recorder = new NodeIncidentRecorder(tracer, { restartGraceMs: 5_000, heartbeatTimeoutMs: 40_000 });
   for (const node of ['a', 'b', 'c']) recorder.recordLoss(node, 'ended', {});
   const makePodOn = (nodeName: string, tolerationSeconds: number): Pod => ({
     apiVersion: 'v1',
@@ -22,13 +22,13 @@ t.test('the incident timeline explains a delayed eviction, unless the node is al
     metadata: { name: 'web' },
     spec: { nodeName, containers: [], tolerations: [{ operator: 'Exists', tolerationSeconds }] },
   });
-  recorder.tainted('a', [makePodOn('a', 9), makePodOn('a', 5), makePodOn('b', 1)], 1_000, {});
+  recorder.recordTaint('a', [makePodOn('a', 9), makePodOn('a', 5), makePodOn('b', 1)], 1_000, {});
   t.match(
     journal.read('steps', 0, 2 ** 20)?.lines.at(-1),
     '"untilMs":6000',
     'untilMs is the taint time plus the shortest toleration on that node',
   );
-  for (const node of ['a', 'b', 'c']) recorder.spared(node, { hasReadyNode: node !== 'c' });
+  for (const node of ['a', 'b', 'c']) recorder.recordEvictionDelay(node, { hasReadyNode: node !== 'c' });
   t.strictSame(
     journal
       .read('steps', 0, 2 ** 20)

@@ -3,7 +3,7 @@
 
 import { type Lease, leaseKind, type Node, nodeKind, type Pod, podKind } from '@kubelab/api';
 import t from 'tap';
-import { evictionsPerSecond, zoneStates } from '../src/controllers/nodes/eviction-rates.js';
+import { evictionsPerSecond, computeZoneStates } from '../src/controllers/nodes/eviction-rates.js';
 import { computeEvictionTime } from '../src/controllers/nodes/taint-eviction.js';
 import { TestCluster } from './harness.js';
 
@@ -38,7 +38,7 @@ const makePod = (name: string, nodeName: string, tolerations: object[] = []): Po
     containers: [{ name: 'main', image: 'node:1' }],
   },
 });
-const taints = async (cluster: TestCluster, name: string) =>
+const listTaints = async (cluster: TestCluster, name: string) =>
   ((await cluster.get<Node>(nodeKind, name)).spec?.taints ?? []).map(
     (taint) => `${taint.key}:${taint.effect}`,
   );
@@ -73,12 +73,12 @@ t.test(
     );
     await cluster.create(podKind, makePod('stays', 'node-1', [{ operator: 'Exists' }]));
     await cluster.advance(60_000);
-    t.strictSame(await taints(cluster, 'node-1'), []);
+    t.strictSame(await listTaints(cluster, 'node-1'), []);
     liveNodes.delete('node-1');
     await cluster.advance(38_000);
-    t.strictSame(await taints(cluster, 'node-1'), [], 'not before the grace period');
-    await cluster.waitUntil('tainted', async () => (await taints(cluster, 'node-1')).length === 2);
-    t.strictSame(await taints(cluster, 'node-1'), [
+    t.strictSame(await listTaints(cluster, 'node-1'), [], 'not before the grace period');
+    await cluster.waitUntil('tainted', async () => (await listTaints(cluster, 'node-1')).length === 2);
+    t.strictSame(await listTaints(cluster, 'node-1'), [
       'node.kubernetes.io/unreachable:NoSchedule',
       'node.kubernetes.io/unreachable:NoExecute',
     ]);
@@ -117,13 +117,13 @@ t.test('conditions and cordons of nodes become taints', async (t) => {
     { status: { conditions: [makeCondition('Ready', 'True'), makeCondition('MemoryPressure', 'True')] } },
     'status',
   );
-  await cluster.waitUntil('both', async () => (await taints(cluster, 'node-1')).length === 2);
-  t.strictSame(await taints(cluster, 'node-1'), [
+  await cluster.waitUntil('both', async () => (await listTaints(cluster, 'node-1')).length === 2);
+  t.strictSame(await listTaints(cluster, 'node-1'), [
     'node.kubernetes.io/unschedulable:NoSchedule',
     'node.kubernetes.io/memory-pressure:NoSchedule',
   ]);
   await cluster.patch(nodeKind, 'node-1', { spec: { unschedulable: false } });
-  await cluster.waitUntil('uncordoned', async () => (await taints(cluster, 'node-1')).length === 1);
+  await cluster.waitUntil('uncordoned', async () => (await listTaints(cluster, 'node-1')).length === 1);
 });
 
 t.test("a user's NoExecute taint evicts each pod when its toleration expires", async (t) => {
@@ -154,16 +154,16 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
     controllers: ['taint-eviction'],
     podBehavior: () => ({ readyAfterMs: 200 }),
   });
-  const taint = (value: string) =>
+  const setNodeTaint = (value: string) =>
     cluster.patch(nodeKind, 'node-1', { spec: { taints: [{ key: 'a', value, effect: 'NoExecute' }] } });
   const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name).join();
   const baseToleration = { key: 'a', operator: 'Exists', effect: 'NoExecute' };
-  await taint('1');
+  await setNodeTaint('1');
   await cluster.create(podKind, makePod('one', 'node-1', [{ key: 'a', value: '1', effect: 'NoExecute' }]));
   await cluster.create(podKind, makePod('patient', 'node-1', [{ ...baseToleration, tolerationSeconds: 3_000 }]));
   await cluster.advance(5_000);
   t.equal(await listPodNames(), 'one,patient');
-  await taint('2');
+  await setNodeTaint('2');
   await cluster.waitUntil('one goes', async () => (await listPodNames()) === 'patient', 10_000);
   const { spec } = await cluster.get<Pod>(podKind, 'patient');
   const tolerations = spec?.tolerations?.map((toleration) =>
@@ -175,7 +175,7 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
 });
 
 t.test('evicting a pod preserves a condition that another client writes concurrently', async (t) => {
-  const table: readonly (readonly [
+  const cases: readonly (readonly [
     controller: string,
     giveUp: (cluster: TestCluster) => Promise<unknown>,
   ])[] = [
@@ -186,7 +186,7 @@ t.test('evicting a pod preserves a condition that another client writes concurre
     ],
     ['pod-garbage-collector', (cluster) => cluster.delete(nodeKind, 'node-1')],
   ];
-  for (const [controller, triggerDeletion] of table) {
+  for (const [controller, triggerDeletion] of cases) {
     let otherWrites = 0;
     const cluster = await TestCluster.start(t, {
       controllers: [controller],
@@ -212,8 +212,8 @@ t.test('evicting a pod preserves a condition that another client writes concurre
       'the pod terminates',
       async () => (await getPod()).metadata.deletionTimestamp !== undefined,
     );
-    const types = (await getPod()).status?.conditions?.map(({ type }) => type).sort();
-    t.strictSame(types, ['DisruptionTarget', 'example.com/gate'], controller);
+    const conditionTypes = (await getPod()).status?.conditions?.map(({ type }) => type).sort();
+    t.strictSame(conditionTypes, ['DisruptionTarget', 'example.com/gate'], controller);
     t.strictSame(cluster.errors, []);
   }
 });
@@ -290,20 +290,20 @@ const makeNode = (name: string, zone: string, ready: boolean): Node => ({
   metadata: { name, labels: { 'topology.kubernetes.io/zone': zone } },
   status: { conditions: [{ type: 'Ready', status: ready ? 'True' : 'Unknown' }] },
 });
-const zone = (name: string, up: number, downCount: number) => [
-  ...Array.from({ length: up }, (_, at) => makeNode(`${name}-up-${at}`, name, true)),
+const makeZoneNodes = (name: string, readyCount: number, downCount: number) => [
+  ...Array.from({ length: readyCount }, (_, at) => makeNode(`${name}-up-${at}`, name, true)),
   ...Array.from({ length: downCount }, (_, at) => makeNode(`${name}-down-${at}`, name, false)),
 ];
 t.test('the state of a zone determines its eviction rate', async (t) => {
-  const table: readonly (readonly [what: string, nodes: Node[], perSecond: number])[] = [
-    ['one of three', zone('a', 2, 1), 0.1],
-    ['most of a small zone', zone('a', 2, 3), 0],
-    ['most of a large zone', zone('a', 20, 40), 0.01],
-    ['a whole zone, while another is healthy', [...zone('a', 0, 3), ...zone('b', 3, 0)], 0.1],
-    ['everything: the control plane is cut off', [...zone('a', 0, 3), ...zone('b', 0, 3)], 0],
+  const cases: readonly (readonly [what: string, nodes: Node[], perSecond: number])[] = [
+    ['one of three', makeZoneNodes('a', 2, 1), 0.1],
+    ['most of a small zone', makeZoneNodes('a', 2, 3), 0],
+    ['most of a large zone', makeZoneNodes('a', 20, 40), 0.01],
+    ['a whole zone, while another is healthy', [...makeZoneNodes('a', 0, 3), ...makeZoneNodes('b', 3, 0)], 0.1],
+    ['everything: the control plane is cut off', [...makeZoneNodes('a', 0, 3), ...makeZoneNodes('b', 0, 3)], 0],
   ];
-  for (const [title, nodes, perSecond] of table) t.equal(evictionsPerSecond('/a', nodes), perSecond, title);
-  t.strictSame([...zoneStates(zone('a', 2, 3))], [['/a', 'partial']]);
+  for (const [title, nodes, perSecond] of cases) t.equal(evictionsPerSecond('/a', nodes), perSecond, title);
+  t.strictSame([...computeZoneStates(makeZoneNodes('a', 2, 3))], [['/a', 'partial']]);
 });
 
 t.test("a pod's tolerations determine when a NoExecute taint evicts it", async (t) => {

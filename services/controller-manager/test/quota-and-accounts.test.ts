@@ -46,9 +46,9 @@ t.test('a new quota counts existing objects, and subtracts finished and deleted 
     metadata: { name: 'team', namespace: 'default' },
     spec: { hard },
   });
-  const used = async () => (await cluster.get<ResourceQuota>(getQuotaKind(), 'team')).status?.used;
+  const readUsage = async () => (await cluster.get<ResourceQuota>(getQuotaKind(), 'team')).status?.used;
   const hasUsage = (pods: string, cpu: string) => async () => {
-    const usage = await used();
+    const usage = await readUsage();
     return usage?.pods === pods && usage['requests.cpu'] === cpu;
   };
   await cluster.waitUntil('counted', hasUsage('3', '1750m'), 10_000);
@@ -74,8 +74,8 @@ t.test('stale quota usage is recalculated when the controller starts', async (t)
       await initialCluster.patch(getQuotaKind(), 'team', { status: { hard, used: { pods: '3' } } }, 'status');
     },
   });
-  const used = async () => (await cluster.get<ResourceQuota>(getQuotaKind(), 'team')).status?.used?.pods;
-  await cluster.waitUntil('counted', async () => (await used()) === '0', 10_000);
+  const readUsage = async () => (await cluster.get<ResourceQuota>(getQuotaKind(), 'team')).status?.used?.pods;
+  await cluster.waitUntil('counted', async () => (await readUsage()) === '0', 10_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -145,9 +145,9 @@ t.test(
       metadata: { name: 'robot-token', namespace: 'default', annotations },
       type: 'kubernetes.io/service-account-token',
     });
-    const secret = () => cluster.find<Secret>(secretKind, 'robot-token');
-    await cluster.waitUntil('filled in', async () => (await secret())?.data?.token !== undefined, 10_000);
-    const data = (await secret())?.data;
+    const findSecret = () => cluster.find<Secret>(secretKind, 'robot-token');
+    await cluster.waitUntil('filled in', async () => (await findSecret())?.data?.token !== undefined, 10_000);
+    const data = (await findSecret())?.data;
     t.match(fromBase64(data?.['ca.crt']), /^-----BEGIN CERTIFICATE/);
     t.equal(fromBase64(data?.namespace), 'default');
     t.match(unverifiedClaims(fromBase64(data?.token)), {
@@ -155,14 +155,14 @@ t.test(
       'kubernetes.io/serviceaccount/secret.name': 'robot-token',
     });
     await cluster.delete(serviceAccountKind, 'robot');
-    await cluster.waitUntil('the Secret is deleted', async () => (await secret()) === undefined, 10_000);
+    await cluster.waitUntil('the Secret is deleted', async () => (await findSecret()) === undefined, 10_000);
     t.strictSame(cluster.errors, []);
   },
 );
 
 t.test('expired bootstrap tokens are deleted', async (t) => {
   const cluster = await TestCluster.start(t, { controllers: ['token-cleaner'] });
-  const token = (id: string, ttlMs: number | undefined) => {
+  const makeToken = (id: string, ttlMs: number | undefined) => {
     const expiration =
       ttlMs === undefined ? undefined : new Date(cluster.world.clock.nowMs() + ttlMs).toISOString();
     const data = {
@@ -173,9 +173,9 @@ t.test('expired bootstrap tokens are deleted', async (t) => {
     const metadata = { name: `bootstrap-token-${id}`, namespace: 'kube-system' };
     return { apiVersion: 'v1', kind: 'Secret', metadata, type: 'bootstrap.kubernetes.io/token', data };
   };
-  await cluster.create(secretKind, token('aaaaaa', 60_000));
-  await cluster.create(secretKind, token('bbbbbb', 3_000_000));
-  await cluster.create(secretKind, token('cccccc', undefined));
+  await cluster.create(secretKind, makeToken('aaaaaa', 60_000));
+  await cluster.create(secretKind, makeToken('bbbbbb', 3_000_000));
+  await cluster.create(secretKind, makeToken('cccccc', undefined));
   const listTokenLetters = async () =>
     (await cluster.list<Secret>(secretKind))
       .flatMap(({ type, metadata }) =>

@@ -16,7 +16,7 @@ import {
   podInState,
   makeRevisions,
   Scene,
-  workload,
+  workloadSpec,
 } from './scene.js';
 
 for (const [kind, controller, availableField] of [
@@ -27,7 +27,7 @@ for (const [kind, controller, availableField] of [
 ] as const) {
   const makeOwner = (metadata: Metadata = {}) => ({
     ...baseObject(kind, 'web', metadata),
-    spec: { minReadySeconds: 5, ...workload },
+    spec: { minReadySeconds: 5, ...workloadSpec },
   });
   const owner = makeOwner();
   const createScene = (initialOwner = owner) =>
@@ -79,15 +79,15 @@ for (const [kind, controller, availableField] of [
 t.test(
   'scale-down prefers the lowest pod-deletion-cost, then the node with the most pods of the Deployment',
   async (t) => {
-    const setOf = (name: string, owner: string, replicas: number) => ({
+    const makeReplicaSet = (name: string, owner: string, replicas: number) => ({
       ...baseObject('ReplicaSet', name, ownedBy(baseObject('Deployment', owner))),
-      spec: { replicas, ...workload },
+      spec: { replicas, ...workloadSpec },
     });
-    const [set, sibling, unrelatedSet] = [setOf('new', 'web', 1), setOf('old', 'web', 1), setOf('other', 'db', 2)];
+    const [set, siblingSet, unrelatedSet] = [makeReplicaSet('new', 'web', 1), makeReplicaSet('old', 'web', 1), makeReplicaSet('other', 'db', 2)];
     const otherPods = [
       podInState('Ready', 'y', ownedBy(set), 'b'),
-      podInState('Ready', 'related', ownedBy(sibling), 'b'),
-      podInState('Failed', 'ended', ownedBy(sibling)),
+      podInState('Ready', 'related', ownedBy(siblingSet), 'b'),
+      podInState('Failed', 'ended', ownedBy(siblingSet)),
       podInState('Ready', 'db-1', ownedBy(unrelatedSet)),
       podInState('Ready', 'db-2', ownedBy(unrelatedSet)),
     ];
@@ -99,7 +99,7 @@ t.test(
       const scene = new Scene(
         replicaSetController,
         set,
-        sibling,
+        siblingSet,
         unrelatedSet,
         podInState('Ready', 'x', { annotations, ...ownedBy(set) }),
         ...otherPods,
@@ -111,7 +111,7 @@ t.test(
 
 t.test("a ReplicaSet's status reports missing labels and a failed deletion", async (t) => {
   const template = { metadata: { labels: { tier: 'front', ...labels } } };
-  const set = { ...baseObject('ReplicaSet', 'web'), spec: { ...workload, template, replicas: 0 } };
+  const set = { ...baseObject('ReplicaSet', 'web'), spec: { ...workloadSpec, template, replicas: 0 } };
   const scene = new Scene(replicaSetController, set, podInState('Running', 'x', ownedBy(set)));
   scene.writeErrors.set('DELETE', apiError('Forbidden', 'no'));
   await scene.run();

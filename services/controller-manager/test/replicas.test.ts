@@ -1,14 +1,14 @@
 import { type Pod, podKind, type ReplicaSet, type ReplicationController, replicaSetKind } from '@kubelab/api';
 import t from 'tap';
 import { replicationControllerKind } from '../src/kinds.js';
-import { TestCluster, template } from './harness.js';
+import { TestCluster, makePodTemplate } from './harness.js';
 
 const labels = { app: 'web' };
 const makeReplicaSet = (name: string, replicas: number, overrides: object = {}): ReplicaSet => ({
   apiVersion: 'apps/v1',
   kind: 'ReplicaSet',
   metadata: { name, namespace: 'default' },
-  spec: { replicas, selector: { matchLabels: labels }, template: template(labels), ...overrides },
+  spec: { replicas, selector: { matchLabels: labels }, template: makePodTemplate(labels), ...overrides },
 });
 const makeBarePod = (name: string, overrides: Partial<Pod['metadata']> = {}): Pod => ({
   apiVersion: 'v1',
@@ -111,7 +111,7 @@ t.test('a ReplicationController works like a ReplicaSet, with a simple selector'
     apiVersion: 'v1',
     kind: 'ReplicationController',
     metadata: { name: 'old', namespace: 'default' },
-    spec: { replicas: 2, selector: labels, template: template(labels) },
+    spec: { replicas: 2, selector: labels, template: makePodTemplate(labels) },
   };
   await cluster.create(replicationControllerKind, replicationController);
   await cluster.waitUntil('2 ready', async () => {

@@ -77,12 +77,12 @@ export class Scene {
   /**
    * Returns the body of the last write whose method and path contain `text`. Searches only the latest `run`.
    */
-  written(text: string): KubeObject | undefined {
+  lastWrite(text: string): KubeObject | undefined {
     return this.#writes.findLast(({ target }) => target.includes(text))?.body;
   }
 
   get status(): unknown {
-    return this.written('/status')?.status;
+    return this.lastWrite('/status')?.status;
   }
 
   get events(): string[] {
@@ -104,20 +104,20 @@ export class Scene {
     this.#writes.push({ target, body });
     for (const [prefix, error] of this.writeErrors) if (target.startsWith(prefix)) throw error;
     if (method === 'PATCH' || method === 'DELETE') return this.#read({ method: 'GET', path });
-    const stored = { ...body, metadata: { ...body.metadata, resourceVersion: '1000' } };
-    return { code: 200, headers: {}, body: Buffer.from(JSON.stringify(stored)) };
+    const storedObject = { ...body, metadata: { ...body.metadata, resourceVersion: '1000' } };
+    return { code: 200, headers: {}, body: Buffer.from(JSON.stringify(storedObject)) };
   }
 }
 
 export type Metadata = Partial<KubeObject['metadata']>;
 export const labels = { app: 'web' };
 export const deletionMetadata = { deletionTimestamp: atSecond(0) };
-export const templateOf = (image: string) => ({
+export const templateWithImage = (image: string) => ({
   metadata: { name: '', labels },
   spec: { containers: [{ name: 'main', image }] },
 });
 /** The part of a spec that all workloads have. */
-export const workload = { selector: { matchLabels: labels }, template: templateOf('new') };
+export const workloadSpec = { selector: { matchLabels: labels }, template: templateWithImage('new') };
 
 /**
  * Returns the apiVersion, kind and metadata of an object in the namespace default. Its name is also its uid.
@@ -165,6 +165,6 @@ export function makeRevisions(owner: KubeObject, ...images: string[]): KubeObjec
   return images.map((image, index) => ({
     ...baseObject('ControllerRevision', image, ownedBy(owner)),
     revision: index + 1,
-    data: { spec: { template: templateOf(image) } },
+    data: { spec: { template: templateWithImage(image) } },
   }));
 }

@@ -4,7 +4,7 @@
 import { apiError, type StatefulSet } from '@kubelab/api';
 import t from 'tap';
 import { statefulSetController } from '../src/controllers/workloads/statefulset.js';
-import { deletionMetadata, baseObject, revisionLabels, ownedBy, podInState, makeRevisions, Scene, workload } from './scene.js';
+import { deletionMetadata, baseObject, revisionLabels, ownedBy, podInState, makeRevisions, Scene, workloadSpec } from './scene.js';
 
 type Spec = Partial<NonNullable<StatefulSet['spec']>>;
 const owner = baseObject('StatefulSet', 'web');
@@ -15,7 +15,7 @@ const rollingStrategy = (rollingUpdate: object) => ({ updateStrategy: { type: 'R
  * `podStates` has one word per ordinal. In `- Ready:old Running`, web-0 is missing, web-1 is ready at the old
  * revision, and web-2 has the new revision but is not ready.
  */
-function sceneOf(spec: Spec, podStates: string): Scene {
+function createScene(spec: Spec, podStates: string): Scene {
   const pods = podStates.split(' ').flatMap((word, ordinal) => {
     const [state = '', revision = 'new'] = word.split(':');
     const name = `web-${ordinal}`;
@@ -24,7 +24,7 @@ function sceneOf(spec: Spec, podStates: string): Scene {
     if (state === 'Terminating') return podInState('Ready', name, { ...deletionMetadata, ...metadata });
     return state === '-' ? [] : podInState(state, name, metadata);
   });
-  const set = { ...owner, spec: { ...workload, ...spec }, status: { currentRevision: 'old' } };
+  const set = { ...owner, spec: { ...workloadSpec, ...spec }, status: { currentRevision: 'old' } };
   return new Scene(statefulSetController, set, ...makeRevisions(set, 'unused', 'old', 'new'), ...pods);
 }
 
@@ -48,7 +48,7 @@ const deletionCases: [string, Spec, pods: string, ordinals: number[]][] = [
 for (const [title, spec, pods, ordinals] of deletionCases)
   t.test(title, async (t) => {
     t.strictSame(
-      await sceneOf(spec, pods).run(),
+      await createScene(spec, pods).run(),
       ordinals.map((ordinal) => `DELETE pods/web-${ordinal}`),
     );
   });
@@ -59,9 +59,9 @@ t.test('a pod below the partition is recreated with the old template', async (t)
     [rollingStrategy({ partition: 0 }), 'new'],
     [{ updateStrategy: { type: 'OnDelete' } }, 'new'],
   ] as const) {
-    const scene = sceneOf({ replicas: 2, ...spec }, '- Ready:old');
+    const scene = createScene({ replicas: 2, ...spec }, '- Ready:old');
     await scene.run();
-    t.hasStrict(scene.written('POST pods'), {
+    t.hasStrict(scene.lastWrite('POST pods'), {
       metadata: revisionLabels(image),
       spec: { containers: [{ image }] },
     });
@@ -74,17 +74,17 @@ t.test('the update becomes the current revision when all pods have it and are re
     ['Ready Running', 'old', 0, 2, 1],
     ['Ready:old Terminating', 'old', 1, 0, 2],
   ] as const) {
-    const scene = sceneOf({ replicas: 2, revisionHistoryLimit: 0 }, pods);
+    const scene = createScene({ replicas: 2, revisionHistoryLimit: 0 }, pods);
     t.strictSame(await scene.run(), ['DELETE controllerrevisions/unused']);
     t.hasStrict(scene.status, { currentRevision, currentReplicas, updatedReplicas, readyReplicas });
   }
 });
 
 t.test('missing pod-name and pod-index labels are restored', async (t) => {
-  const scene = sceneOf({}, 'Ready');
+  const scene = createScene({}, 'Ready');
   await scene.run();
   await scene.put(podInState('Ready', 'web-0', { ...ownedBy(owner), ...revisionLabels('new') })).run();
-  t.strictSame(scene.written('PATCH pods/web-0')?.metadata.labels, {
+  t.strictSame(scene.lastWrite('PATCH pods/web-0')?.metadata.labels, {
     'statefulset.kubernetes.io/pod-name': 'web-0',
     'apps.kubernetes.io/pod-index': '0',
   });
@@ -93,10 +93,10 @@ t.test('missing pod-name and pod-index labels are restored', async (t) => {
 t.test('a pod waits until a PVC that is about to be deleted is gone', async (t) => {
   const volumeClaimTemplates = [baseObject('PersistentVolumeClaim', 'data')];
   const template = {
-    ...workload.template,
+    ...workloadSpec.template,
     spec: { containers: [], volumes: [{ name: 'data' }, { name: 'tmp' }] },
   };
-  for (const [metadata, whenScaled, waits] of [
+  for (const [metadata, whenScaled, shouldWait] of [
     [ownedBy(baseObject('Pod', 'web-0')), 'Delete', true],
     [deletionMetadata, 'Retain', true],
     [ownedBy(baseObject('Pod', 'web-0')), 'Retain', false],
@@ -105,15 +105,15 @@ t.test('a pod waits until a PVC that is about to be deleted is gone', async (t) 
   ] as const) {
     const claim = baseObject('PersistentVolumeClaim', 'data-web-0', metadata);
     const spec = {
-      ...workload,
+      ...workloadSpec,
       template,
       volumeClaimTemplates,
       persistentVolumeClaimRetentionPolicy: { whenScaled },
     };
     const scene = new Scene(statefulSetController, { spec, ...owner }, claim);
-    t.equal((await scene.run()).includes('POST pods'), !waits);
-    if (waits) await scene.remove(claim).run();
-    t.hasStrict(scene.written('POST pods'), {
+    t.equal((await scene.run()).includes('POST pods'), !shouldWait);
+    if (shouldWait) await scene.remove(claim).run();
+    t.hasStrict(scene.lastWrite('POST pods'), {
       spec: { volumes: [{ persistentVolumeClaim: { claimName: 'data-web-0' } }, { name: 'tmp' }] },
     });
   }
@@ -124,7 +124,7 @@ t.test('an error caused by a stale cache records no Event', async (t) => {
     ['-', 'POST', 'AlreadyExists'],
     ['Failed', 'DELETE', 'NotFound'],
   ] as const) {
-    const scene = sceneOf({}, pods);
+    const scene = createScene({}, pods);
     scene.writeErrors.set(rejectedMethod, apiError(reason, 'stale'));
     t.strictSame([(await scene.run()).length, scene.events], [1, []]);
   }

@@ -8,7 +8,7 @@ import {
 import t from 'tap';
 import { assignSlots, planStatefulSet } from '../src/controllers/workloads/statefulset-plan.js';
 import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../src/kinds.js';
-import { type PodBehavior, TestCluster, template } from './harness.js';
+import { type PodBehavior, TestCluster, makePodTemplate } from './harness.js';
 
 const labels = { app: 'db' };
 const makeStatefulSet = (replicas: number, overrides: object = {}): StatefulSet => ({
@@ -19,7 +19,7 @@ const makeStatefulSet = (replicas: number, overrides: object = {}): StatefulSet 
     replicas,
     serviceName: 'db',
     selector: { matchLabels: labels },
-    template: template(labels),
+    template: makePodTemplate(labels),
     ...overrides,
   },
 });
@@ -30,7 +30,7 @@ const claimTemplate = {
   spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
 };
 const imageOf = (pod: Pod) => pod.spec?.containers[0]?.image;
-const withImage = (name: string) => ({
+const imagePatch = (name: string) => ({
   spec: { template: { spec: { containers: [{ name: 'main', image: name }] } } },
 });
 const startCluster = (
@@ -42,7 +42,7 @@ const startCluster = (
     nodes: ['node-1', 'node-2'],
     podBehavior,
   });
-const status = async (cluster: TestCluster) => (await cluster.get<StatefulSet>(statefulSetKind, 'db')).status;
+const getStatus = async (cluster: TestCluster) => (await cluster.get<StatefulSet>(statefulSetKind, 'db')).status;
 const listPodNames = async (cluster: TestCluster) => (await cluster.listPods()).map((pod) => pod.metadata.name);
 
 t.test('OrderedReady starts pods one after the other, and removes the last one first', async (t) => {
@@ -50,7 +50,7 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
   await cluster.create(statefulSetKind, makeStatefulSet(3));
   await cluster.advance(900);
   t.strictSame(await listPodNames(cluster), ['db-0'], 'db-0 is not ready yet');
-  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
+  await cluster.waitUntil('3 ready', async () => (await getStatus(cluster))?.readyReplicas === 3);
   const creationOrder = [...new Set(cluster.podHistory.map((pod) => pod.metadata.name))];
   t.strictSame(creationOrder, ['db-0', 'db-1', 'db-2']);
   const [firstPod] = await cluster.listPods();
@@ -60,7 +60,7 @@ t.test('OrderedReady starts pods one after the other, and removes the last one f
     'apps.kubernetes.io/pod-index': '0',
     'controller-revision-hash': /^db-/,
   });
-  t.match(await status(cluster), {
+  t.match(await getStatus(cluster), {
     replicas: 3,
     currentReplicas: 3,
     updatedReplicas: 3,
@@ -90,7 +90,7 @@ t.test('Parallel starts all pods at once; a start ordinal shifts their names', a
 t.test('a failed or deleted pod is recreated with the same name', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, makeStatefulSet(2));
-  await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
+  await cluster.waitUntil('2 ready', async () => (await getStatus(cluster))?.readyReplicas === 2);
   const originalPod = await cluster.get<Pod>(podKind, 'db-0');
   await cluster.patch(podKind, 'db-0', { status: { phase: 'Failed', conditions: [] } }, 'status');
   await cluster.waitUntil('another db-0', async () => {
@@ -101,30 +101,30 @@ t.test('a failed or deleted pod is recreated with the same name', async (t) => {
     'SuccessfulDelete: delete Pod db-0 in StatefulSet db successful',
   ]);
   await cluster.delete(podKind, 'db-1');
-  await cluster.waitUntil('2 ready again', async () => (await status(cluster))?.readyReplicas === 2);
+  await cluster.waitUntil('2 ready again', async () => (await getStatus(cluster))?.readyReplicas === 2);
 });
 
 t.test('a rolling update goes from the highest ordinal to the partition', async (t) => {
   const cluster = await startCluster(t);
   const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition: 2 } };
   await cluster.create(statefulSetKind, makeStatefulSet(3, { updateStrategy }));
-  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
-  await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
-  await cluster.waitUntil('db-2 is new', async () => (await status(cluster))?.updatedReplicas === 1);
+  await cluster.waitUntil('3 ready', async () => (await getStatus(cluster))?.readyReplicas === 3);
+  await cluster.patch(statefulSetKind, 'db', imagePatch('node:2'));
+  await cluster.waitUntil('db-2 is new', async () => (await getStatus(cluster))?.updatedReplicas === 1);
   await cluster.advance(20_000);
   t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1', 'node:2']);
-  const partitionedStatus = await status(cluster);
+  const partitionedStatus = await getStatus(cluster);
   t.not(partitionedStatus?.currentRevision, partitionedStatus?.updateRevision);
   // A deleted pod below the partition is recreated with its old revision.
   await cluster.delete(podKind, 'db-0');
-  await cluster.waitUntil('db-0 again', async () => (await status(cluster))?.readyReplicas === 3);
+  await cluster.waitUntil('db-0 again', async () => (await getStatus(cluster))?.readyReplicas === 3);
   t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1', 'node:2']);
   await cluster.patch(statefulSetKind, 'db', {
     spec: { updateStrategy: { rollingUpdate: { partition: 0 } } },
   });
-  await cluster.waitUntil('all new', async () => (await status(cluster))?.updatedReplicas === 3);
+  await cluster.waitUntil('all new', async () => (await getStatus(cluster))?.updatedReplicas === 3);
   await cluster.waitUntil('the update is current', async () => {
-    const currentStatus = await status(cluster);
+    const currentStatus = await getStatus(cluster);
     return currentStatus?.currentRevision === currentStatus?.updateRevision;
   });
   const revisions = await cluster.list<ControllerRevision>(controllerRevisionKind);
@@ -144,11 +144,11 @@ t.test('a rolling update completes although its pods disappear immediately', asy
     [{ start: 5 }, 2, ['node:1', 'node:1', 'node:2']],
   ] as const) {
     const cluster = await startCluster(t);
-    const spec = template(labels, { terminationGracePeriodSeconds: 0 });
+    const podTemplate = makePodTemplate(labels, { terminationGracePeriodSeconds: 0 });
     const updateStrategy = { type: 'RollingUpdate', rollingUpdate: { partition } };
-    await cluster.create(statefulSetKind, makeStatefulSet(3, { template: spec, ordinals, updateStrategy }));
-    await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
-    await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
+    await cluster.create(statefulSetKind, makeStatefulSet(3, { template: podTemplate, ordinals, updateStrategy }));
+    await cluster.waitUntil('3 ready', async () => (await getStatus(cluster))?.readyReplicas === 3);
+    await cluster.patch(statefulSetKind, 'db', imagePatch('node:2'));
     await cluster.advance(30_000);
     t.strictSame((await cluster.listPods()).map(imageOf), images, `partition ${partition} from ${ordinals.start}`);
     const deletionCount = (await cluster.events('SuccessfulDelete')).length;
@@ -159,11 +159,11 @@ t.test('a rolling update completes although its pods disappear immediately', asy
 t.test('returning to an old template reuses its revision with a new number', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, makeStatefulSet(1, { revisionHistoryLimit: 1 }));
-  await cluster.waitUntil('ready', async () => (await status(cluster))?.readyReplicas === 1);
+  await cluster.waitUntil('ready', async () => (await getStatus(cluster))?.readyReplicas === 1);
   for (const name of ['node:2', 'node:3', 'node:4', 'node:3']) {
-    await cluster.patch(statefulSetKind, 'db', withImage(name));
+    await cluster.patch(statefulSetKind, 'db', imagePatch(name));
     await cluster.waitUntil(`${name} runs`, async () => {
-      const currentStatus = await status(cluster);
+      const currentStatus = await getStatus(cluster);
       return (
         imageOf((await cluster.listPods())[0] ?? { apiVersion: '', kind: '', metadata: { name: '' } }) === name &&
         currentStatus?.currentRevision === currentStatus?.updateRevision
@@ -182,8 +182,8 @@ t.test('returning to an old template reuses its revision with a new number', asy
 t.test('a rolling update stops at a pod that does not become ready', async (t) => {
   const cluster = await startCluster(t, (pod) => (imageOf(pod) === 'bad' ? {} : { readyAfterMs: 500 }));
   await cluster.create(statefulSetKind, makeStatefulSet(3));
-  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
-  await cluster.patch(statefulSetKind, 'db', withImage('bad'));
+  await cluster.waitUntil('3 ready', async () => (await getStatus(cluster))?.readyReplicas === 3);
+  await cluster.patch(statefulSetKind, 'db', imagePatch('bad'));
   await cluster.advance(60_000);
   t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1', 'bad']);
 });
@@ -191,12 +191,12 @@ t.test('a rolling update stops at a pod that does not become ready', async (t) =
 t.test('OnDelete updates only pods that the user deletes', async (t) => {
   const cluster = await startCluster(t);
   await cluster.create(statefulSetKind, makeStatefulSet(2, { updateStrategy: { type: 'OnDelete' } }));
-  await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
-  await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
+  await cluster.waitUntil('2 ready', async () => (await getStatus(cluster))?.readyReplicas === 2);
+  await cluster.patch(statefulSetKind, 'db', imagePatch('node:2'));
   await cluster.advance(10_000);
   t.strictSame((await cluster.listPods()).map(imageOf), ['node:1', 'node:1']);
   await cluster.delete(podKind, 'db-0');
-  await cluster.waitUntil('db-0 again', async () => (await status(cluster))?.updatedReplicas === 1);
+  await cluster.waitUntil('db-0 again', async () => (await getStatus(cluster))?.updatedReplicas === 1);
   t.strictSame((await cluster.listPods()).map(imageOf), ['node:2', 'node:1']);
 });
 
@@ -207,7 +207,7 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
     statefulSetKind,
     makeStatefulSet(2, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy: policy }),
   );
-  await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
+  await cluster.waitUntil('2 ready', async () => (await getStatus(cluster))?.readyReplicas === 2);
   const listClaims = async () =>
     (await cluster.list<PersistentVolumeClaim>(persistentVolumeClaimKind))
       .map((claim) => claim.metadata.name)
@@ -272,8 +272,8 @@ t.test('minReadySeconds delays the next pod', async (t) => {
   await cluster.create(statefulSetKind, makeStatefulSet(2, { minReadySeconds: 20 }));
   await cluster.advance(15_000);
   t.strictSame(await listPodNames(cluster), ['db-0']);
-  t.match(await status(cluster), { readyReplicas: 1, availableReplicas: 0 });
-  await cluster.waitUntil('both', async () => (await status(cluster))?.availableReplicas === 2);
+  t.match(await getStatus(cluster), { readyReplicas: 1, availableReplicas: 0 });
+  await cluster.waitUntil('both', async () => (await getStatus(cluster))?.availableReplicas === 2);
 });
 
 t.test('maxUnavailable is the number of pods that are replaced at once', async (t) => {
@@ -313,7 +313,7 @@ t.test('with whenDeleted: Delete, the StatefulSet owns PVCs that have no other c
     statefulSetKind,
     makeStatefulSet(1, { volumeClaimTemplates: [claimTemplate], persistentVolumeClaimRetentionPolicy }),
   );
-  await cluster.waitUntil('ready', async () => (await status(cluster))?.readyReplicas === 1);
+  await cluster.waitUntil('ready', async () => (await getStatus(cluster))?.readyReplicas === 1);
   const getClaimOwners = async () =>
     (await cluster.get(persistentVolumeClaimKind, 'data-db-0')).metadata.ownerReferences;
   t.match(await getClaimOwners(), [{ kind: 'StatefulSet', controller: true, blockOwnerDeletion: true }]);
@@ -322,7 +322,7 @@ t.test('with whenDeleted: Delete, the StatefulSet owns PVCs that have no other c
   ];
   await cluster.patch(persistentVolumeClaimKind, 'data-db-0', { metadata: { ownerReferences } });
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 2 } });
-  await cluster.waitUntil('2 ready', async () => (await status(cluster))?.readyReplicas === 2);
+  await cluster.waitUntil('2 ready', async () => (await getStatus(cluster))?.readyReplicas === 2);
   t.strictSame(await getClaimOwners(), ownerReferences);
 });
 
@@ -330,8 +330,8 @@ t.test('a rolling update without a partition replaces each pod once', async (t) 
   const cluster = await startCluster(t, () => ({ readyAfterMs: 100, stopAfterMs: 0 }));
   const updateStrategy = { type: 'RollingUpdate' };
   await cluster.create(statefulSetKind, makeStatefulSet(3, { updateStrategy }));
-  await cluster.waitUntil('3 ready', async () => (await status(cluster))?.readyReplicas === 3);
-  await cluster.patch(statefulSetKind, 'db', withImage('node:2'));
+  await cluster.waitUntil('3 ready', async () => (await getStatus(cluster))?.readyReplicas === 3);
+  await cluster.patch(statefulSetKind, 'db', imagePatch('node:2'));
   await cluster.advance(10_000);
   t.strictSame((await cluster.get<StatefulSet>(statefulSetKind, 'db')).spec?.updateStrategy, updateStrategy);
   t.strictSame((await cluster.listPods()).map(imageOf), ['node:2', 'node:2', 'node:2']);

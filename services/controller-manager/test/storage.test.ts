@@ -9,7 +9,7 @@ import t from 'tap';
 import { persistentVolumeClaimKind, persistentVolumeKind, storageClassKind } from '../src/kinds.js';
 import { TestCluster } from './harness.js';
 
-const volume = (name: string, storage: string, overrides: object = {}): PersistentVolume => ({
+const makeVolume = (name: string, storage: string, overrides: object = {}): PersistentVolume => ({
   apiVersion: 'v1',
   kind: 'PersistentVolume',
   metadata: { name },
@@ -31,7 +31,7 @@ const makeClaim = (name: string, storage: string, overrides: object = {}): Persi
     ...overrides,
   },
 });
-const storageClass = (name: string, overrides: object = {}): StorageClass => ({
+const makeStorageClass = (name: string, overrides: object = {}): StorageClass => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
   metadata: { name },
@@ -53,7 +53,7 @@ const startCluster = (t: Parameters<typeof TestCluster.start>[0]) =>
 const getClaim = (cluster: TestCluster, name = 'c') =>
   cluster.get<PersistentVolumeClaim>(persistentVolumeClaimKind, name);
 const getClaimPhase = async (cluster: TestCluster, name = 'c') => (await getClaim(cluster, name)).status?.phase;
-const volumePhase = async (cluster: TestCluster, name: string) =>
+const getVolumePhase = async (cluster: TestCluster, name: string) =>
   (await cluster.find<PersistentVolume>(persistentVolumeKind, name))?.status?.phase;
 
 t.test('a PVC binds to the smallest volume that is large enough', async (t) => {
@@ -63,8 +63,8 @@ t.test('a PVC binds to the smallest volume that is large enough', async (t) => {
     ['fit', '2Gi'],
     ['small', '1Gi'],
   ] as const)
-    await cluster.create(persistentVolumeKind, volume(name, size));
-  await cluster.waitUntil('available', async () => (await volumePhase(cluster, 'fit')) === 'Available');
+    await cluster.create(persistentVolumeKind, makeVolume(name, size));
+  await cluster.waitUntil('available', async () => (await getVolumePhase(cluster, 'fit')) === 'Available');
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '2Gi'));
   await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
   t.match(await getClaim(cluster), {
@@ -72,7 +72,7 @@ t.test('a PVC binds to the smallest volume that is large enough', async (t) => {
     spec: { volumeName: 'fit' },
     status: { capacity: { storage: '2Gi' }, accessModes: ['ReadWriteOnce'] },
   });
-  await cluster.waitUntil('volume bound', async () => (await volumePhase(cluster, 'fit')) === 'Bound');
+  await cluster.waitUntil('volume bound', async () => (await getVolumePhase(cluster, 'fit')) === 'Bound');
   t.strictSame(cluster.errors, []);
 });
 
@@ -80,12 +80,12 @@ t.test('a released PV is not rebound under Retain, and fails under Delete withou
   const cluster = await startCluster(t);
   await cluster.create(
     persistentVolumeKind,
-    volume('kept', '1Gi', { persistentVolumeReclaimPolicy: 'Retain' }),
+    makeVolume('kept', '1Gi', { persistentVolumeReclaimPolicy: 'Retain' }),
   );
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi'));
   await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
   await cluster.delete(persistentVolumeClaimKind, 'c');
-  await cluster.waitUntil('released', async () => (await volumePhase(cluster, 'kept')) === 'Released');
+  await cluster.waitUntil('released', async () => (await getVolumePhase(cluster, 'kept')) === 'Released');
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi'));
   await cluster.advance(20_000);
   t.equal(await getClaimPhase(cluster), 'Pending', 'a new claim with the same name does not get the volume');
@@ -94,16 +94,16 @@ t.test('a released PV is not rebound under Retain, and fails under Delete withou
   ]);
   await cluster.create(
     persistentVolumeKind,
-    volume('plain', '1Gi', { persistentVolumeReclaimPolicy: 'Delete' }),
+    makeVolume('plain', '1Gi', { persistentVolumeReclaimPolicy: 'Delete' }),
   );
   await cluster.waitUntil('the claim is bound', async () => (await getClaimPhase(cluster)) === 'Bound');
   await cluster.delete(persistentVolumeClaimKind, 'c');
-  await cluster.waitUntil('failed', async () => (await volumePhase(cluster, 'plain')) === 'Failed');
+  await cluster.waitUntil('failed', async () => (await getVolumePhase(cluster, 'plain')) === 'Failed');
 });
 
 t.test('the local provisioner creates a volume on a node, and deletes it with its PVC', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(storageClassKind, storageClass('local'));
+  await cluster.create(storageClassKind, makeStorageClass('local'));
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi', { storageClassName: 'local' }));
   await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
   const [provisionedVolume] = await cluster.list<PersistentVolume>(persistentVolumeKind);
@@ -135,7 +135,7 @@ t.test('the local provisioner creates a volume on a node, and deletes it with it
 
 t.test('WaitForFirstConsumer waits for the scheduler to choose the node', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(storageClassKind, storageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }));
+  await cluster.create(storageClassKind, makeStorageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }));
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi', { storageClassName: 'late' }));
   await cluster.advance(20_000);
   t.equal(await getClaimPhase(cluster), 'Pending');
@@ -162,7 +162,7 @@ t.test(
     await cluster.create(persistentVolumeClaimKind, { ...makeClaim('c', '1Gi'), spec });
     await cluster.advance(2_000);
     await cluster.create(storageClassKind, {
-      ...storageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }),
+      ...makeStorageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }),
       metadata: { name: 'late', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     });
     await cluster.waitUntil('classed', async () => (await getClaim(cluster)).spec?.storageClassName === 'late');
@@ -181,12 +181,12 @@ t.test(
       spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
     });
     await cluster.create(storageClassKind, {
-      ...storageClass('standard'),
+      ...makeStorageClass('standard'),
       metadata: { name: 'standard', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     });
     await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound', 60_000);
     t.equal((await getClaim(cluster)).spec?.storageClassName, 'standard');
-    await cluster.create(storageClassKind, storageClass('cloud', { provisioner: 'example.com/disk' }));
+    await cluster.create(storageClassKind, makeStorageClass('cloud', { provisioner: 'example.com/disk' }));
     await cluster.create(persistentVolumeClaimKind, makeClaim('d', '1Gi', { storageClassName: 'cloud' }));
     await cluster.advance(2_000);
     t.match(await cluster.events('ExternalProvisioning'), [
@@ -197,7 +197,7 @@ t.test(
 
 t.test('a PVC is not deleted before the pod that uses it', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(persistentVolumeKind, volume('v', '1Gi'));
+  await cluster.create(persistentVolumeKind, makeVolume('v', '1Gi'));
   await cluster.create(persistentVolumeClaimKind, makeClaim('c', '1Gi'));
   const pod: Pod = {
     apiVersion: 'v1',
@@ -228,7 +228,7 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
 
 t.test('an ephemeral volume has a PVC that exists as long as its pod', async (t) => {
   const cluster = await startCluster(t);
-  await cluster.create(storageClassKind, storageClass('local'));
+  await cluster.create(storageClassKind, makeStorageClass('local'));
   const volumeClaimTemplate = { spec: makeClaim('x', '1Gi', { storageClassName: 'local' }).spec ?? {} };
   const pod: Pod = {
     apiVersion: 'v1',

@@ -1,6 +1,6 @@
 import { type Pod, podKind } from '@kubelab/api';
 import t from 'tap';
-import { surplusPods } from '../src/controllers/nodes/terminated-pods.js';
+import { findSurplusPods } from '../src/controllers/nodes/terminated-pods.js';
 import { TestCluster } from './harness.js';
 
 const makePod = (name: string, createdAtSecond: number, phase: string, reason?: string): Pod => ({
@@ -20,7 +20,7 @@ t.test('terminated pods are deleted in order: evicted, then oldest; running ones
     makePod('waits', 0, 'Pending'),
     makePod('middle', 3, 'Succeeded'),
   ];
-  const surplusNamesFor = (threshold: number) => surplusPods(pods, threshold).map(({ metadata }) => metadata.name);
+  const surplusNamesFor = (threshold: number) => findSurplusPods(pods, threshold).map(({ metadata }) => metadata.name);
   t.strictSame(surplusNamesFor(3), ['evicted']);
   t.strictSame(surplusNamesFor(1), ['evicted', 'old', 'middle']);
   t.strictSame(surplusNamesFor(4), []);

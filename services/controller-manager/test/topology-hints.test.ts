@@ -40,40 +40,40 @@ const makeEndpoints = (...zones: readonly string[]): Endpoint[] =>
     ...(zone === '' ? {} : { zone }),
   }));
 /** `a>b` is an endpoint in zone a with a hint for zone b; `a>` has no hint. */
-const zoneHints = (allEndpoints: readonly Endpoint[]) =>
+const formatZoneHints = (allEndpoints: readonly Endpoint[]) =>
   allEndpoints.map(({ zone = '', hints }) => `${zone}>${(hints?.forZones ?? []).map(({ name }) => name).join()}`);
 
 t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoints first', async (t) => {
-  const two = [makeNode('x', 'a', '4'), makeNode('y', 'b', '4')];
+  const equalZones = [makeNode('x', 'a', '4'), makeNode('y', 'b', '4')];
   const cases: readonly (readonly [string, readonly Node[], Endpoint[], readonly string[]])[] = [
-    ['even', two, makeEndpoints('a', 'a', 'b', 'b'), ['a>a', 'a>a', 'b>b', 'b>b']],
+    ['even', equalZones, makeEndpoints('a', 'a', 'b', 'b'), ['a>a', 'a>a', 'b>b', 'b>b']],
     [
       'endpoints are lent to another zone',
-      two,
+      equalZones,
       makeEndpoints('a', 'a', 'a', 'a', 'a', 'b'),
       ['a>a', 'a>a', 'a>a', 'a>b', 'a>b', 'b>b'],
     ],
-    ['a zone without endpoints', two, makeEndpoints('a', 'a'), ['a>a', 'a>b']],
+    ['a zone without endpoints', equalZones, makeEndpoints('a', 'a'), ['a>a', 'a>b']],
     [
       'a bigger zone',
       [makeNode('x', 'a', '6'), makeNode('y', 'b', '2')],
       makeEndpoints('a', 'a', 'b', 'b'),
       ['a>a', 'a>a', 'b>b', 'b>a'],
     ],
-    ['fewer endpoints than zones', two, makeEndpoints('a'), ['a>']],
+    ['fewer endpoints than zones', equalZones, makeEndpoints('a'), ['a>']],
     ['one zone only', [makeNode('x', 'a', '4')], makeEndpoints('a', 'a'), ['a>', 'a>']],
-    ['a node without a zone', [...two, makeNode('z', '', '4')], makeEndpoints('a', 'b'), ['a>', 'b>']],
-    ['an endpoint without a zone', two, makeEndpoints('a', ''), ['a>', '>']],
+    ['a node without a zone', [...equalZones, makeNode('z', '', '4')], makeEndpoints('a', 'b'), ['a>', 'b>']],
+    ['an endpoint without a zone', equalZones, makeEndpoints('a', ''), ['a>', '>']],
     ['too unfair', [makeNode('x', 'a', '9'), makeNode('y', 'b', '1')], makeEndpoints('a', 'b'), ['a>', 'b>']],
     [
       'control planes do not count',
-      [...two, makeNode('z', '', '4', { 'node-role.kubernetes.io/control-plane': '' })],
+      [...equalZones, makeNode('z', '', '4', { 'node-role.kubernetes.io/control-plane': '' })],
       makeEndpoints('a', 'b'),
       ['a>a', 'b>b'],
     ],
   ];
   for (const [title, nodes, allEndpoints, expectedHints] of cases)
-    t.strictSame(zoneHints(withHints(autoModeService, allEndpoints, nodes).endpoints), expectedHints, title);
+    t.strictSame(formatZoneHints(withHints(autoModeService, allEndpoints, nodes).endpoints), expectedHints, title);
 });
 
 t.test('trafficDistribution prefers ready endpoints in the same zone, or on the same node', async (t) => {
@@ -84,9 +84,9 @@ t.test('trafficDistribution prefers ready endpoints in the same zone, or on the 
     spec: { trafficDistribution },
   });
   const [zoneAEndpoint, zoneBEndpoint] = makeEndpoints('a', 'b');
-  const unready: Endpoint = { ...makeEndpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
-  const allEndpoints = [zoneAEndpoint, zoneBEndpoint, unready].flatMap((endpoint) => endpoint ?? []);
-  t.strictSame(zoneHints(withHints(makeService('PreferClose'), allEndpoints, []).endpoints), ['a>a', 'b>b', 'a>']);
+  const unreadyEndpoint: Endpoint = { ...makeEndpoints('a')[0], addresses: ['10.0.0.9'], conditions: { ready: false } };
+  const allEndpoints = [zoneAEndpoint, zoneBEndpoint, unreadyEndpoint].flatMap((endpoint) => endpoint ?? []);
+  t.strictSame(formatZoneHints(withHints(makeService('PreferClose'), allEndpoints, []).endpoints), ['a>a', 'b>b', 'a>']);
   t.strictSame(withHints(makeService('PreferSameNode'), allEndpoints, []).endpoints[1]?.hints, {
     forNodes: [{ name: 'node-b' }],
     forZones: [{ name: 'b' }],
@@ -118,10 +118,10 @@ t.test('slices have hints, and lose them when a zone disappears', async (t) => {
       .filter(({ conditions }) => conditions?.ready);
   await cluster.waitUntil('both pods are ready', async () => (await listReadyEndpoints()).length === 2);
   await cluster.advance(1_000);
-  t.strictSame(zoneHints(await listReadyEndpoints()).sort(), ['a>a', 'a>b'], 'each zone gets one endpoint');
+  t.strictSame(formatZoneHints(await listReadyEndpoints()).sort(), ['a>a', 'a>b'], 'each zone gets one endpoint');
 
   await cluster.delete(nodeKind, 'node-b');
   await cluster.advance(1_000);
-  t.strictSame(zoneHints(await listReadyEndpoints()), ['a>', 'a>'], 'a single zone needs no hints');
+  t.strictSame(formatZoneHints(await listReadyEndpoints()), ['a>', 'a>'], 'a single zone needs no hints');
   t.strictSame(cluster.errors, []);
 });

@@ -24,7 +24,7 @@ const unaryDeadlineMs = 30_000;
  * The wire methods that the dashboard UI may call on components. A trailing * stands for the rest of the
  * name.
  */
-const unaryAllowed = [
+const allowedUnaryMethods = [
   'debug.status',
   'debug.spans',
   'debug.raft',
@@ -37,7 +37,7 @@ const unaryAllowed = [
   'exercise.*',
   'scenario.proceed',
 ];
-const streamsAllowed = [
+const allowedStreamMethods = [
   'chaos.follow',
   'verdict.follow',
   'scenario.run',
@@ -102,7 +102,7 @@ export function createComponentClients(
   });
   let currentPeers = peers.values();
   let names = currentPeers.map(({ name }) => name);
-  const stopFollowing = onChange(components, () => {
+  const unsubscribe = onChange(components, () => {
     const previousPeers = currentPeers;
     currentPeers = peers.values();
     names = currentPeers.map(({ name }) => name);
@@ -111,7 +111,7 @@ export function createComponentClients(
   });
   const requireClient = (name: string): WireClient => {
     const client = peers.get(name)?.client;
-    if (client === undefined) throw unknownError(name, names);
+    if (client === undefined) throw unknownComponentError(name, names);
     return client;
   };
   return {
@@ -124,7 +124,7 @@ export function createComponentClients(
       return () => void listeners.delete(listener);
     },
     call: async (name, method, head) => {
-      assertAllowed(unaryAllowed, method);
+      assertAllowed(allowedUnaryMethods, method);
       return (
         await requireClient(name).request(method, { head, payload: noBytes }, { deadlineMs: unaryDeadlineMs })
       ).head;
@@ -137,7 +137,7 @@ export function createComponentClients(
         { timeoutMs },
       ),
     read: async (name, method, head) => {
-      assertAllowed(unaryAllowed, method);
+      assertAllowed(allowedUnaryMethods, method);
       return (await readFrom(context, { name, client: requireClient(name) }, method, head)).head;
     },
     queryHistory: async (method, request, { commonName, organizations }) => {
@@ -147,12 +147,12 @@ export function createComponentClients(
       return JSON.parse(new TextDecoder().decode(payload));
     },
     openStream: (name, method, head, signal) => {
-      assertAllowed(streamsAllowed, method);
+      assertAllowed(allowedStreamMethods, method);
       const options = { deadlineMs: Number.POSITIVE_INFINITY, signal };
       return requireClient(name).openStream(method, { head, payload: noBytes }, options);
     },
     close: async () => {
-      stopFollowing();
+      unsubscribe();
       peers.stop();
       await Promise.all(currentPeers.map(({ client }) => client.close()));
     },
@@ -179,7 +179,7 @@ async function readFrom(
   throw result.error ?? new WireError('unavailable', describeMissing([result]).join('; '));
 }
 
-function unknownError(name: string, names: readonly string[]): WireError {
+function unknownComponentError(name: string, names: readonly string[]): WireError {
   const kind = parseInstanceName(name)?.description.kind;
   if (kind !== undefined && !names.some((other) => parseInstanceName(other)?.description.kind === kind))
     return new WireError('unavailable', `this cluster has no ${name}; 'kubelab add ${kind}' adds it`);
@@ -199,7 +199,7 @@ function isAllowed(allowedMethods: readonly string[], method: string): boolean {
 
 /** Returns whether the dashboard UI may call the method as a unary call and as a stream. */
 export function allowedCallTypes(method: string): { readonly unary: boolean; readonly stream: boolean } {
-  return { unary: isAllowed(unaryAllowed, method), stream: isAllowed(streamsAllowed, method) };
+  return { unary: isAllowed(allowedUnaryMethods, method), stream: isAllowed(allowedStreamMethods, method) };
 }
 
 /**

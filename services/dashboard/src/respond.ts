@@ -72,8 +72,8 @@ export async function handleDashboardRequest(
   }
   if (path !== 'call') return undefined;
   const { component, method, head } = parseCall(body);
-  const send = isReadOnlyMethod(method) ? dependencies.calls.read : dependencies.calls.call;
-  return { answer: await send(component, method, head) };
+  const callComponent = isReadOnlyMethod(method) ? dependencies.calls.read : dependencies.calls.call;
+  return { answer: await callComponent(component, method, head) };
 }
 
 export function parseCall(body: unknown): { component: string; method: string; head: unknown } {
@@ -84,7 +84,7 @@ export function parseCall(body: unknown): { component: string; method: string; h
   throw new WireError('invalidArgument', 'expected { component, method, head }');
 }
 
-const statusOf: Readonly<Partial<Record<WireError['code'], number>>> = {
+const httpStatusByCode: Readonly<Partial<Record<WireError['code'], number>>> = {
   invalidArgument: 400,
   unauthenticated: 401,
   permissionDenied: 403,
@@ -99,5 +99,5 @@ const statusOf: Readonly<Partial<Record<WireError['code'], number>>> = {
 
 /** Returns the HTTP response for a request that has failed. */
 export function failureResponse({ code, message, retryable }: WireError): { status: number; body: object } {
-  return { status: statusOf[code] ?? 500, body: { code, message, retryable } };
+  return { status: httpStatusByCode[code] ?? 500, body: { code, message, retryable } };
 }

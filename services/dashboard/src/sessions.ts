@@ -15,10 +15,10 @@ export interface Sessions {
   /** Returns the token's identity and invalidates the token. */
   redeemToken(token: string): Identity | undefined;
   /** Creates the signed session of a client, which contains the identity and an expiry time. */
-  seal(identity: Identity): string;
+  createSession(identity: Identity): string;
   /** Returns the session's identity, or undefined if the session is forged, expired or revoked. */
-  verifySession(sealed: string): Identity | undefined;
-  revoke(sealed: string): void;
+  verifySession(session: string): Identity | undefined;
+  revoke(session: string): void;
 }
 
 /**
@@ -36,7 +36,7 @@ export function createSessions(
   const signingKey = createHmac('sha256', secret).update('kubelab dashboard session, kept by its origin').digest();
   const tokens = new Map<string, { readonly identity: Identity; readonly untilMs: number }>();
   const revokedSignatures = new Set<string>();
-  const signature = (encodedPayload: string) => createHmac('sha256', signingKey).update(encodedPayload).digest('base64url');
+  const sign = (encodedPayload: string) => createHmac('sha256', signingKey).update(encodedPayload).digest('base64url');
   return {
     mintToken: (identity) => {
       const nowMs = world.clock.nowMs();
@@ -53,23 +53,23 @@ export function createSessions(
       tokens.delete(token);
       return tokenEntry !== undefined && tokenEntry.untilMs > world.clock.nowMs() ? tokenEntry.identity : undefined;
     },
-    seal: ({ commonName, organizations }) => {
+    createSession: ({ commonName, organizations }) => {
       const untilMs = world.clock.nowMs() + sessionTtlMs;
       const encodedPayload = Buffer.from(JSON.stringify({ commonName, organizations, untilMs })).toString('base64url');
-      return `${encodedPayload}.${signature(encodedPayload)}`;
+      return `${encodedPayload}.${sign(encodedPayload)}`;
     },
-    verifySession: (sealed) => {
-      const [encodedPayload = '', signed = ''] = sealed.split('.', 2);
-      const [givenBytes, expectedBytes] = [Buffer.from(signed), Buffer.from(signature(encodedPayload))];
-      if (givenBytes.length !== expectedBytes.length || !timingSafeEqual(givenBytes, expectedBytes) || revokedSignatures.has(signed))
+    verifySession: (session) => {
+      const [encodedPayload = '', givenSignature = ''] = session.split('.', 2);
+      const [givenBytes, expectedBytes] = [Buffer.from(givenSignature), Buffer.from(sign(encodedPayload))];
+      if (givenBytes.length !== expectedBytes.length || !timingSafeEqual(givenBytes, expectedBytes) || revokedSignatures.has(givenSignature))
         return undefined;
       const payload: unknown = JSON.parse(Buffer.from(encodedPayload, 'base64url').toString());
       return parseUnexpiredIdentity(payload, world.clock.nowMs());
     },
-    revoke: (sealed) => {
+    revoke: (session) => {
       const oldest = revokedSignatures.values().next();
       if (revokedSignatures.size >= revokedMax && oldest.done !== true) revokedSignatures.delete(oldest.value);
-      revokedSignatures.add(sealed.split('.', 2)[1] ?? '');
+      revokedSignatures.add(session.split('.', 2)[1] ?? '');
     },
   };
 }

@@ -49,7 +49,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
       ? undefined
       : connectStore(context, { addresses: mapLiveValue(config.components, etcdAddresses), tls });
   const webServer = await serveWeb({
-    secure: config.secureListen,
+    httpsAddress: config.secureListen,
     httpListen: parseHostPort(config.plainListen),
     tls,
     assets: await loadAssets(world, config.site),
@@ -57,34 +57,34 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
     proxy: {
       ...proxy,
       serve: (...request) => {
-        live.used();
+        live.markInUse();
         return proxy.serve(...request);
       },
     },
     log: telemetry.log,
     service: {
-      handle: (path, body, visitor) =>
-        handleDashboardRequest({ world, calls, live, sessions, store, isTestCluster }, path, body, visitor),
-      upgrade: (url, visitor, client, refuse) => {
+      handle: (path, body, user) =>
+        handleDashboardRequest({ world, calls, live, sessions, store, isTestCluster }, path, body, user),
+      upgrade: (url, user, client, refuse) => {
         if (url.pathname === '/dashboard/api-health') return serveSocket(client, live.createHealthHandler());
-        if (!isOperator(visitor)) return refuse(403);
+        if (!isOperator(user)) return refuse(403);
         if (url.pathname === '/dashboard/live') return serveSocket(client, live.createLiveHandler());
         if (url.pathname !== '/dashboard/stream') return refuse(404);
         const [name, method] = [
           url.searchParams.get('component') ?? '',
           url.searchParams.get('method') ?? '',
         ];
-        return serveSocket(client, live.relay(name, method, visitor));
+        return serveSocket(client, live.relay(name, method, user));
       },
     },
   });
-  const server = await serveWire(context, {
+  const rpcServer = await serveWire(context, {
     address: config.listen,
     tls,
     services: [config.debug],
   });
   return {
-    address: server.address,
+    address: rpcServer.address,
     plainPort: webServer.plainPort,
     mintToken: sessions.mintToken,
     role: () => 'serving',
@@ -93,7 +93,7 @@ export async function startDashboard(world: World, config: DashboardConfig): Pro
       live.stop();
       webServer.close();
       proxy.close();
-      await server.close();
+      await rpcServer.close();
       await calls.close();
       await store?.close();
     },
@@ -112,12 +112,12 @@ function etcdAddresses(components: Readonly<Record<string, Address>>): Address[]
  * found by its host and, on a shared host, by its port's fixed offset from the apiserver's RPC port.
  */
 function secureAddressOf(name: string, { components, apiservers }: DashboardConfig): Address | undefined {
-  const wire = currentValueOf(components)[name];
+  const rpcAddress = currentValueOf(components)[name];
   const description = parseInstanceName(name)?.description;
-  if (wire === undefined || description?.kind !== 'apiserver') return undefined;
-  const secure = portOf(description, 'secure');
-  const candidatePorts = [wire.port + secure.offset - description.ports.wire.offset, secure.container];
-  const addressesOnHost = currentValueOf(apiservers).filter(({ host }) => host === wire.host);
+  if (rpcAddress === undefined || description?.kind !== 'apiserver') return undefined;
+  const securePort = portOf(description, 'secure');
+  const candidatePorts = [rpcAddress.port + securePort.offset - description.ports.wire.offset, securePort.container];
+  const addressesOnHost = currentValueOf(apiservers).filter(({ host }) => host === rpcAddress.host);
   return candidatePorts.flatMap((port) => addressesOnHost.filter((address) => address.port === port))[0];
 }
 

@@ -10,7 +10,7 @@ import { createApiProxy } from '../src/http/api-proxy.adapter.js';
 
 const host = '127.0.0.1';
 const world = createRealWorld({ host: 'dashboard-0' });
-const visitor: Identity = { commonName: 'jane', organizations: [] };
+const user: Identity = { commonName: 'jane', organizations: [] };
 
 async function createTlsMaterial(): Promise<TlsMaterial> {
   const options = { nowMs: Date.now(), days: 1, serialNumber: new Uint8Array(16).fill(7) };
@@ -63,10 +63,10 @@ async function startProxy(t: Test) {
     log: silentTelemetry(world, 'dashboard', 'dashboard-0').log,
   });
   const proxyServer = createServer((request, response) =>
-    proxy.serve(request, response, request.url ?? '', visitor),
+    proxy.serve(request, response, request.url ?? '', user),
   );
   proxyServer.on('upgrade', (request, socket, head) =>
-    proxy.upgrade(request, socket, head, request.url ?? '', visitor),
+    proxy.upgrade(request, socket, head, request.url ?? '', user),
   );
   t.teardown(() => {
     proxy.close();
@@ -84,7 +84,7 @@ async function startProxy(t: Test) {
 t.test('open requests to an unresponsive apiserver are aborted, and sent to another one', async (t) => {
   const { proxy, port, get, sendRequest, pauseFirst, firstServer } = await startProxy(t);
   const headers = { connection: 'Upgrade', upgrade: 'websocket' };
-  const upgraded = await new Promise<{ readonly name: string; readonly ended: Promise<void> }>((resolve) =>
+  const upgradedSocket = await new Promise<{ readonly name: string; readonly ended: Promise<void> }>((resolve) =>
     request({ host, port, path: '/', headers })
       .on('upgrade', ({ headers }, socket) => {
         const ended = new Promise<void>((end) => socket.on('close', () => end()));
@@ -92,13 +92,13 @@ t.test('open requests to an unresponsive apiserver are aborted, and sent to anot
       })
       .end(),
   );
-  t.equal(upgraded.name, 'first');
+  t.equal(upgradedSocket.name, 'first');
   const watch = await get('/?watch=true');
   const requestReceived = pauseFirst();
   const pendingResponse = sendRequest();
   await requestReceived;
   proxy.disconnectFrom(firstServer.address);
-  await upgraded.ended;
+  await upgradedSocket.ended;
   await t.rejects(watch.text(), 'an interrupted watch fails instead of ending normally');
   t.equal(await pendingResponse, 'second');
   t.equal(await sendRequest(), 'second');
@@ -121,7 +121,7 @@ t.test('cookie, HSTS and Clear-Site-Data headers are removed from proxied respon
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
   const proxy = createApiProxy({ apiservers: [await listen(upstreamServer)], tls, log });
   const proxyServer = createServer((request, response) =>
-    proxy.serve(request, response, request.url ?? '', visitor),
+    proxy.serve(request, response, request.url ?? '', user),
   );
   t.teardown(() => {
     proxy.close();
@@ -151,7 +151,7 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
   });
   const { log } = silentTelemetry(world, 'dashboard', 'dashboard-0');
   const proxy = createApiProxy({ apiservers: [await listen(apiserver)], tls, log });
-  const currentSession = { visitor };
+  const currentSession = { visitor: user };
   const proxyServer = createServer((request, response) =>
     proxy.serve(request, response, request.url ?? '', currentSession.visitor),
   );
@@ -183,12 +183,12 @@ t.test('the proxy impersonates the user and groups, and rejects names invalid in
     }
     t.match([response.status, responseBody], [403, { kind: 'Status', reason: 'Forbidden' }], label);
     const headers = { connection: 'Upgrade', upgrade: 'websocket' };
-    const upgraded = await new Promise<number | undefined>((resolve, reject) =>
+    const upgradeStatus = await new Promise<number | undefined>((resolve, reject) =>
       request({ host, port, headers })
         .on('response', (refusal) => resolve(refusal.resume().statusCode))
         .on('error', reject)
         .end(),
     );
-    t.equal(upgraded, 403, label);
+    t.equal(upgradeStatus, 403, label);
   }
 });

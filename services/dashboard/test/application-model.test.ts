@@ -8,14 +8,14 @@ import type { Connection, Hop } from '@kubelab/telemetry/connections';
 import t from 'tap';
 import { type Application, filterAndLimitRows, buildRows } from '../page/src/model/application.js';
 import type { Box } from '../page/src/model/boxes.js';
-import { buildChart, shapeOf } from '../page/src/model/chart.js';
+import { buildChart, rowSizeOf } from '../page/src/model/chart.js';
 import { connectionRoutes } from '../page/src/model/connection-routes.js';
 import { fitLayout, showsNodes } from '../page/src/model/layout.js';
 import { noMachine } from '../page/src/model/machine-layout.js';
 import { buildPodLinks, findPodProblems } from '../page/src/model/pod-traffic.js';
 import { unresolvedFailures } from '../page/src/model/recent-connections.js';
 import type { Point } from '../page/src/model/routes.js';
-import { trackOf } from '../page/src/model/track.js';
+import { buildTrack } from '../page/src/model/track.js';
 import { type PodCell, toPodCell } from '../page/src/objects/model/pods.js';
 import { ConnectionFeed } from '../src/live/connection-feed.js';
 
@@ -46,7 +46,7 @@ function buildApplication(services: number, replicas: number): Application {
 function layOutChart(objects: Application, show?: readonly string[], frameSize = frame) {
   const rows = buildRows(objects, show);
   const machineOf = ({ node }: PodCell) => (showsNodes(show) ? node : noMachine);
-  const shapes = rows.map((row) => shapeOf(row, machineOf, show?.includes('containers') ?? false));
+  const shapes = rows.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false));
   const hasVisitors = rows.some(({ headers }) => headers.length > 0);
   const { layout, scale } = fitLayout(
     { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes: false },
@@ -102,11 +102,11 @@ t.test('pods show their names and states when there is enough space', async (t) 
 });
 
 t.test('pods in one line share the width of their node', async (t) => {
-  const widthWith = (pods: number) =>
+  const podWidthWith = (pods: number) =>
     layOutChart(buildApplication(10, pods), applicationParts).layout.bands[0]?.pod.width ?? 0;
-  t.ok(widthWith(3) > widthWith(6));
+  t.ok(podWidthWith(3) > podWidthWith(6));
   const [band] = layOutChart(buildApplication(10, 6), applicationParts).layout.bands;
-  t.ok(2 * widthWith(6) > 0.8 * (band?.machines[0]?.width ?? Number.NaN), 'two pods fill most of a node');
+  t.ok(2 * podWidthWith(6) > 0.8 * (band?.machines[0]?.width ?? Number.NaN), 'two pods fill most of a node');
 });
 
 t.test('a Service without a selector shows its endpoints', async (t) => {
@@ -182,7 +182,7 @@ const connectionDefaults = {
   reason: '',
 } as const;
 /** A proxy hop that tries the given backends in order. Only the last backend accepts the connection. */
-const buildHop = (role: Hop['role'], by: string, ...tried: string[]): Hop => ({
+const buildHop = (role: Hop['role'], by: string, ...backends: string[]): Hop => ({
   ...connectionDefaults,
   role,
   by,
@@ -190,11 +190,11 @@ const buildHop = (role: Hop['role'], by: string, ...tried: string[]): Hop => ({
   source: '',
   destination: '',
   skipped: 0,
-  attempts: tried.map((name) => ({
+  attempts: backends.map((name) => ({
     name,
     address: '',
     afterMs: 0,
-    result: name === tried.at(-1) ? 'connected' : 'refused',
+    result: name === backends.at(-1) ? 'connected' : 'refused',
   })),
 });
 const hops = [
@@ -204,7 +204,7 @@ const hops = [
 const connection: Connection = { ...connectionDefaults, hops, questions: [], isUpdate: false };
 
 t.test('a connection is drawn through its visible hops, and a failed attempt stops at its pod', async (t) => {
-  const stopsDrawn = (show: readonly string[]) => {
+  const describeRoutes = (show: readonly string[]) => {
     const chart = layOutChart(buildApplication(1, 3), show);
     const boxes = [
       ['visitors', chart.layout.visitors],
@@ -213,17 +213,17 @@ t.test('a connection is drawn through its visible hops, and a failed attempt sto
       ...chart.pods,
     ] as const;
     return connectionRoutes(connection, chart).map(({ route, isFailed }) => {
-      const stations = route.flatMap((point) => boxes.find(([, box]) => contains(box, point))?.[0] ?? []);
-      return `${[...new Set(stations)].join(' ')}${isFailed ? ' failed' : ''}`;
+      const boxesPassed = route.flatMap((point) => boxes.find(([, box]) => contains(box, point))?.[0] ?? []);
+      return `${[...new Set(boxesPassed)].join(' ')}${isFailed ? ' failed' : ''}`;
     });
   };
   const expectedEnds = ['default/app0-0 failed', 'default/app0-2'];
   t.strictSame(
-    stopsDrawn(applicationParts),
+    describeRoutes(applicationParts),
     expectedEnds.map((end) => `visitors load-balancer-0 kube-proxy-2 ${end}`),
   );
   t.strictSame(
-    stopsDrawn(['pods', 'services']),
+    describeRoutes(['pods', 'services']),
     expectedEnds.map((end) => `visitors service ${end}`),
   );
 });
@@ -267,17 +267,17 @@ t.test('connections have arrowheads, and are drawn around a node that is down', 
     [2, 3, 0],
   ]) {
     const downMachines = chart.layout.machines.filter(({ name }) => name === `node-${downNode}`);
-    const through = [
+    const routeHops = [
       buildHop('load-balancer', 'load-balancer-0', `node-${proxy}`),
       buildHop('kube-proxy', `kube-proxy-${proxy}`, `app0-${pod}`),
     ] as const;
-    const ways = connectionRoutes({ ...connection, hops: through }, { ...chart, downMachines });
+    const routes = connectionRoutes({ ...connection, hops: routeHops }, { ...chart, downMachines });
     t.strictSame(
-      ways.map(({ arrowheads }) => arrowheads.match(/M/g)?.length),
+      routes.map(({ arrowheads }) => arrowheads.match(/M/g)?.length),
       [3],
     );
     t.strictSame(
-      ways.flatMap(({ route }) => trackOf(route).points).filter((point) => contains(downMachines[0], point)),
+      routes.flatMap(({ route }) => buildTrack(route).points).filter((point) => contains(downMachines[0], point)),
       [],
     );
   }

@@ -1,12 +1,12 @@
 import t from 'tap';
 import { mergeActivity, collapseRepeats } from '../page/src/model/folding.js';
 import type { ActivityEntry } from '../page/src/model/happening.js';
-import { endOfFirstBurst, ticksOf } from '../page/src/model/trace-axis.js';
+import { endOfFirstBurst, computeTicks } from '../page/src/model/trace-axis.js';
 
 t.test('the activity feed merges repeated changes and pins a recent failure above them', async (t) => {
-  const tick = (atMs: number): ActivityEntry => ({ atMs, name: 'You', text: 'changed tick', tone: 'accent' });
-  const changes = collapseRepeats([tick(4_000), ...collapseRepeats([tick(3_000), tick(2_000)])]);
-  t.strictSame(changes, [{ ...tick(4_000), count: 3 }]);
+  const changeAt = (atMs: number): ActivityEntry => ({ atMs, name: 'You', text: 'changed tick', tone: 'accent' });
+  const changes = collapseRepeats([changeAt(4_000), ...collapseRepeats([changeAt(3_000), changeAt(2_000)])]);
+  t.strictSame(changes, [{ ...changeAt(4_000), count: 3 }]);
   const events: ActivityEntry[] = [{ atMs: 1_000, name: 'node-1', text: 'is down', tone: 'bad' }];
   const namesAt = (nowMs: number) => mergeActivity({ events, changes }, nowMs).map(({ name }) => name);
   t.strictSame(namesAt(5_000), ['node-1', 'You']);
@@ -21,7 +21,7 @@ t.test("a trace's time axis excludes spans after a long pause and has ticks at r
   ];
   t.equal(endOfFirstBurst(spans), 45_000);
   t.strictSame(
-    ticksOf(45_000).map(({ text }) => text),
+    computeTicks(45_000).map(({ text }) => text),
     ['0', '15 s', '30 s', '45 s'],
   );
 });

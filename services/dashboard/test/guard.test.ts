@@ -4,13 +4,13 @@ import { type RequestFacts, rejectionReason } from '../src/http/guard.js';
 
 const httpRequest: RequestFacts = {
   method: 'GET',
-  secure: false,
+  isHttps: false,
   host: '127.0.0.1:6499',
   origin: undefined,
-  upgrade: false,
+  isUpgrade: false,
   hasCertificate: false,
 };
-const secure: RequestFacts = { ...httpRequest, secure: true, host: 'dashboard.example:8443' };
+const httpsRequest: RequestFacts = { ...httpRequest, isHttps: true, host: 'dashboard.example:8443' };
 
 const cases: readonly {
   readonly title: string;
@@ -26,7 +26,7 @@ const cases: readonly {
     expectedReason: /not a local host name/,
   },
   { title: 'no name at all', facts: { ...httpRequest, host: '' }, expectedReason: /not a local host name/ },
-  { title: 'any name over HTTPS', facts: secure, expectedReason: undefined },
+  { title: 'any name over HTTPS', facts: httpsRequest, expectedReason: undefined },
   { title: 'a write without an Origin', facts: { ...httpRequest, method: 'POST' }, expectedReason: /Origin/ },
   {
     title: 'a write of the page',
@@ -50,23 +50,23 @@ const cases: readonly {
   },
   {
     title: 'HTTP page to HTTPS',
-    facts: { ...secure, origin: 'http://dashboard.example:8443' },
+    facts: { ...httpsRequest, origin: 'http://dashboard.example:8443' },
     expectedReason: /are not allowed/,
   },
-  { title: 'a WebSocket without an Origin', facts: { ...httpRequest, upgrade: true }, expectedReason: /Origin/ },
+  { title: 'a WebSocket without an Origin', facts: { ...httpRequest, isUpgrade: true }, expectedReason: /Origin/ },
   {
     title: 'a WebSocket of the page',
-    facts: { ...httpRequest, upgrade: true, origin: 'http://127.0.0.1:6499' },
+    facts: { ...httpRequest, isUpgrade: true, origin: 'http://127.0.0.1:6499' },
     expectedReason: undefined,
   },
   {
     title: 'a certificate needs no Origin',
-    facts: { ...secure, method: 'POST', hasCertificate: true },
+    facts: { ...httpsRequest, method: 'POST', hasCertificate: true },
     expectedReason: undefined,
   },
   {
     title: 'a certificate that a foreign page uses',
-    facts: { ...secure, method: 'POST', hasCertificate: true, origin: 'https://evil.example' },
+    facts: { ...httpsRequest, method: 'POST', hasCertificate: true, origin: 'https://evil.example' },
     expectedReason: /are not allowed/,
   },
 ];

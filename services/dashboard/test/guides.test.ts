@@ -5,11 +5,11 @@ import { hasExpectedResult } from '@kubelab/chaos';
 import { parseInstanceName } from '@kubelab/topology';
 import t from 'tap';
 import { parseDirectives, parseChapter } from '../page/src/learn/model/chapter.js';
-import { findDiagramPart, withPartNames } from '../page/src/learn/model/part-names.js';
-import { spareTimes } from '../page/src/model/spare-times.js';
+import { findDiagramPart, splitAtPartNames } from '../page/src/learn/model/part-names.js';
+import { spareWorkerTimes } from '../page/src/model/spare-times.js';
 
 const courseDir = new URL('../../../../docs/course/', import.meta.url);
-const textOf = (file: string) => readFileSync(new URL(file, courseDir), 'utf8');
+const readCourseFile = (file: string) => readFileSync(new URL(file, courseDir), 'utf8');
 
 t.test('shown elements carry over to the next section; highlights and views do not', async (t) => {
   const { sections } = parseChapter(
@@ -34,18 +34,18 @@ t.test('each chapter sets up the diagram, and names only known elements, views a
     /^((pod|service|node)(s|\/.+)|containers|client|kubelet)$/.test(word) ||
     parseInstanceName(`${word}-1`) !== undefined;
   for (const file of readdirSync(courseDir).filter((name) => /^(\d|first)/.test(name))) {
-    const { sections } = parseChapter(file, textOf(file));
+    const { sections } = parseChapter(file, readCourseFile(file));
     t.ok(sections[0]?.stage.show, file);
-    const unknown = sections
+    const unknownDirectives = sections
       .flatMap(({ blocks }) => blocks.flatMap((block) => [...parseDirectives(block)]))
       .filter(([name, words]) => !knownDirectives.test(`${name} ${words}`))
       .filter(([name, words]) => !/^(show|add|highlight)$/.test(name) || !words.every(isDiagramPart));
-    t.strictSame(unknown, []);
+    t.strictSame(unknownDirectives, []);
   }
 });
 
 t.test('first-steps.md introduces each term in bold at its first use', async (t) => {
-  const prose = textOf('first-steps.md').replace(/^(#|<!--).*$/gm, '');
+  const prose = readCourseFile('first-steps.md').replace(/^(#|<!--).*$/gm, '');
   const terms = 'kubectl pod Deployment replica label Service node cluster scheduler Event rollout apiserver';
   for (const term of `${terms} controller kubelet store leader follower term Raft`.split(' '))
     t.equal(new RegExp(`(..)\\b${term}s?\\b`, 'is').exec(prose)?.[1], '**', term);
@@ -54,7 +54,7 @@ t.test('first-steps.md introduces each term in bold at its first use', async (t)
 t.test('a name in the text links to its diagram element, if that element is shown', async (t) => {
   const scene = { show: ['pod/web', 'kubelet', 'scheduler-0'] };
   const text = 'The scheduler, not the store, picks node-2; schedulers restore nothing.';
-  const pieces = withPartNames(text, scene);
+  const pieces = splitAtPartNames(text, scene);
   t.equal(pieces.map((piece) => piece.text).join(''), text);
   t.strictSame(
     pieces.flatMap(({ part }) => part ?? []),
@@ -81,9 +81,9 @@ t.test('spare workers wait just before the last two user actions, or near the cu
     label: '',
     isFollowUp: atMs === 71_000,
   }));
-  t.strictSame(spareTimes(inputs.slice(0, 2), 10_000), []);
-  t.strictSame(spareTimes(inputs.slice(0, 2), 20_000), [9_000]);
-  t.strictSame(spareTimes(inputs, 80_000), [70_000, 9_000]);
-  t.strictSame(spareTimes(inputs, 910_000), [70_000, 900_000]);
-  t.strictSame(spareTimes([], 910_000), [900_000]);
+  t.strictSame(spareWorkerTimes(inputs.slice(0, 2), 10_000), []);
+  t.strictSame(spareWorkerTimes(inputs.slice(0, 2), 20_000), [9_000]);
+  t.strictSame(spareWorkerTimes(inputs, 80_000), [70_000, 9_000]);
+  t.strictSame(spareWorkerTimes(inputs, 910_000), [70_000, 900_000]);
+  t.strictSame(spareWorkerTimes([], 910_000), [900_000]);
 });

@@ -37,7 +37,7 @@ t.test('an object revision is read from etcd, or from the history service after 
   await t.rejects(objectAt(revision), { code: 'failedPrecondition' });
   responses.object = { change: {}, object: { kind: 'Secret' }, modRevision: revision };
   t.strictSame(await objectAt(revision), { revision, modRevision: revision, object: { kind: 'Secret' } });
-  for (const wrong of ['1', revision + 100]) await t.rejects(objectAt(wrong), { code: 'invalidArgument' });
+  for (const invalidInput of ['1', revision + 100]) await t.rejects(objectAt(invalidInput), { code: 'invalidArgument' });
 });
 
 t.test('change and trace lists include their backward-compatible fields', async (t) => {
@@ -94,6 +94,6 @@ t.test('last known objects have the columns and selectors of the API', async (t)
   t.strictSame(rowTexts(false), ['shop web 0/1 Running 0 <unknown> node-1']);
   t.strictSame(rowTexts(true), ['web Running 0/1 shop 0 <unknown> node-1'], 'a phone shows the status first');
   t.equal(parseTable(await readTable({ fieldSelector: 'metadata.name=none' }))?.rows.length, 0);
-  for (const wrong of [{ path: '/version' }, { path: 1 }, { labelSelector: '==' }])
-    await t.rejects(readTable(wrong), { code: 'invalidArgument' });
+  for (const invalidInput of [{ path: '/version' }, { path: 1 }, { labelSelector: '==' }])
+    await t.rejects(readTable(invalidInput), { code: 'invalidArgument' });
 });

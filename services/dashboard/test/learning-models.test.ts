@@ -3,8 +3,8 @@
 import type { ScenarioEvent } from '@kubelab/chaos';
 import { splitComment } from '@kubelab/chaos';
 import t from 'tap';
-import { parseChapter, sectionAt } from '../page/src/learn/model/chapter.js';
-import { type LabRun, slidesOf, stepRowsOf, withEvent } from '../page/src/learn/model/lab-slides.js';
+import { parseChapter, findSectionIndex } from '../page/src/learn/model/chapter.js';
+import { type LabRun, buildSlides, buildStepRows, applyLabEvent } from '../page/src/learn/model/lab-slides.js';
 import { stopwatchText } from '../page/src/model/format.js';
 import type { ShellEvent } from '../page/src/tab/contract.js';
 import { describeMessage } from '../page/src/workbench/model/message-words.js';
@@ -14,7 +14,7 @@ import {
   runsUntilInterrupted,
   isUnfinished,
   outputLengthMax,
-  withShellEvent,
+  applyShellEvent,
 } from '../page/src/workbench/model/transcript.js';
 
 const outline = [
@@ -23,7 +23,7 @@ const outline = [
   { sentence: 'Check.', isRoutine: true },
 ];
 const lab = { name: 'lab', title: 'Lab', goal: '', look: [], steps: ['wait', 'kill', 'expect'], outline };
-const started: LabRun = { lab, steps: new Map(), lessons: [] };
+const initialRun: LabRun = { lab, steps: new Map(), lessons: [] };
 
 t.test('a routine lab step is collapsed only after it has passed', async (t) => {
   const rowsForState = (state: 'running' | 'passed' | 'failed') => {
@@ -32,7 +32,7 @@ t.test('a routine lab step is collapsed only after it has passed', async (t) => 
       { atMs: 0, step: 2, state: 'passed', text: 'kill' },
       { atMs: 0, step: 3, state, text: 'line 9: expect' },
     ];
-    return stepRowsOf(events.reduce(withEvent, started), [2, 3]);
+    return buildStepRows(events.reduce(applyLabEvent, initialRun), [2, 3]);
   };
   const killRow = { number: 2, state: 'passed', sentence: 'Kill.' };
   const checkRow = { number: 3, sentence: 'Check.' };
@@ -51,7 +51,7 @@ t.test('a lab shows an answer only after the steps that demonstrate it', async (
     { atMs: 0, step: 2, state: 'passed', text: 'kill' },
     { atMs: 0, step: 3, state: 'waiting', text: 'expect', lesson: { explain: 'second' } },
   ];
-  const slidesAfter = (count: number) => slidesOf(events.slice(0, count).reduce(withEvent, started));
+  const slidesAfter = (count: number) => buildSlides(events.slice(0, count).reduce(applyLabEvent, initialRun));
   t.strictSame(
     slidesAfter(2).map(({ kind }) => kind),
     ['goal', 'question'],
@@ -71,7 +71,7 @@ t.test('a chapter is divided at its headings, but not at comments in code', asyn
     ['3. The store', 'Use etcdctl'],
   );
   t.strictSame(
-    ['use-etcdctl', 'why', 'unknown'].map((anchor) => sectionAt(chapter, anchor)),
+    ['use-etcdctl', 'why', 'unknown'].map((anchor) => findSectionIndex(chapter, anchor)),
     [1, 1, 0],
   );
 });
@@ -89,7 +89,7 @@ t.test('the transcript keeps the latest commands and the end of long output', as
     { id: 1, type: 'edit', name: 'web.yaml', text: '' },
     { id: 1, type: 'exit', code: 130 },
   );
-  const [oldestRun] = events.reduce(withShellEvent, []);
+  const [oldestRun] = events.reduce(applyShellEvent, []);
   t.strictSame(
     oldestRun?.output.map(({ text }) => [text.length, text.slice(-3)]),
     [[outputLengthMax, 'end']],

@@ -24,19 +24,19 @@ function createContext(simulation: Simulation, name: string): WireContext {
 t.test('an apiserver that is unresponsive for a while is reported once; a short delay is not', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const address = { host: 'apiserver-0', port: 1 };
-  const served = createContext(simulation, 'apiserver-0');
+  const serverContext = createContext(simulation, 'apiserver-0');
   const debug = debugService({
-    ...served,
+    ...serverContext,
     name: 'apiserver-0',
     component: 'apiserver',
     running: () => ({ role: () => '', ready: () => true }),
     processInfo: () => ({ pid: 1, memoryBytes: 0 }),
   });
-  const serving = serveWire(served, { address, tls, services: [debug] });
+  const serverStarted = serveWire(serverContext, { address, tls, services: [debug] });
   const context = createContext(simulation, 'dashboard-0');
-  const unresponsive: string[] = [];
+  const reportedNames: string[] = [];
   const clients = createComponentClients(context, tls, { 'apiserver-0': address });
-  const liveData = createLiveData(context, clients, (name) => unresponsive.push(name));
+  const liveData = createLiveData(context, clients, (name) => reportedNames.push(name));
   const pauseAndExpect = async (ms: number, state: string) => {
     simulation.pause('apiserver-0');
     await simulation.run({ untilMs: simulation.nowMs + ms });
@@ -46,26 +46,26 @@ t.test('an apiserver that is unresponsive for a while is reported once; a short 
     t.match(liveData.states(), [{ name: 'apiserver-0', state: 'running' }]);
   };
   await simulation.run({ untilMs: 5_000 });
-  await serving;
+  await serverStarted;
   await pauseAndExpect(1_500, 'running');
-  t.strictSame(unresponsive, []);
+  t.strictSame(reportedNames, []);
   await pauseAndExpect(20_000, 'silent');
-  t.strictSame(unresponsive, ['apiserver-0']);
+  t.strictSame(reportedNames, ['apiserver-0']);
   liveData.stop();
 });
 
 t.test('a process exit is reported immediately, with the exit time, and clears the role', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const address = { host: 'etcd-raft-0', port: 1 };
-  const served = createContext(simulation, 'etcd-raft-0');
+  const serverContext = createContext(simulation, 'etcd-raft-0');
   const debug = debugService({
-    ...served,
+    ...serverContext,
     name: 'etcd-raft-0',
     component: 'etcd-raft',
     running: () => ({ role: () => 'leader', ready: () => true }),
     processInfo: () => ({ pid: 1, memoryBytes: 0 }),
   });
-  const serving = serveWire(served, { address, tls, services: [debug] });
+  const serverStarted = serveWire(serverContext, { address, tls, services: [debug] });
   const context = createContext(simulation, 'dashboard-0');
   const liveData = createLiveData(
     context,
@@ -73,7 +73,7 @@ t.test('a process exit is reported immediately, with the exit time, and clears t
     () => {},
   );
   await simulation.run({ untilMs: simulation.nowMs + 5_300 });
-  await serving;
+  await serverStarted;
   t.match(liveData.states(), [{ state: 'running', role: 'leader' }]);
   const killedAtMs = context.world.clock.nowMs();
   simulation.crash('etcd-raft-0');
@@ -93,12 +93,12 @@ t.test('a browser that joins late or misses a frame still decodes later traffic 
   const feed = new MessageFeed(context, clients);
   const viewers = new Viewers(context, clients, feed, () => []);
   const connectBrowser = () => {
-    const browser = { flows: [] as Flow[], takes: true };
+    const browser = { flows: [] as Flow[], acceptsFrames: true };
     const reader = new FlowReader();
     const send = (text: string) => {
       const { traffic } = JSON.parse(text);
-      if (browser.takes && traffic !== undefined) browser.flows.push(...reader.read(traffic));
-      return browser.takes;
+      if (browser.acceptsFrames && traffic !== undefined) browser.flows.push(...reader.read(traffic));
+      return browser.acceptsFrames;
     };
     viewers.createSocketHandler().onOpen(send, t.fail);
     return browser;
@@ -113,9 +113,9 @@ t.test('a browser that joins late or misses a frame still decodes later traffic 
   await advanceOneFrame();
   addMessage('PUT');
   const secondBrowser = connectBrowser();
-  firstBrowser.takes = false;
+  firstBrowser.acceptsFrames = false;
   await advanceOneFrame();
-  firstBrowser.takes = true;
+  firstBrowser.acceptsFrames = true;
   addMessage('PATCH');
   await advanceOneFrame();
   const kindsOf = ({ flows }: typeof secondBrowser) => flows.map(({ kind }) => kind);

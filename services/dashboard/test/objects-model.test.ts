@@ -26,7 +26,7 @@ import {
   matchesWords,
   parseTable,
   parseRow,
-  wordsOf,
+  splitWords,
 } from '../page/src/objects/model/table.js';
 import { buildDecisionMatrix } from '../page/src/objects/model/why-matrix.js';
 
@@ -127,8 +127,8 @@ t.test('Table rows are parsed, sorted by column and searched', async (t) => {
   const age = table.columns[2];
   if (row === undefined || age === undefined) throw new Error('no row');
   t.equal(cellText(row, age, 2, Date.parse('2026-01-01T00:02:03Z')), '2m3s', 'the age increases');
-  t.ok(matchesWords(row, wordsOf(' N/A 3 ')));
-  t.notOk(matchesWords(row, wordsOf('n/a 4')));
+  t.ok(matchesWords(row, splitWords(' N/A 3 ')));
+  t.notOk(matchesWords(row, splitWords('n/a 4')));
   t.equal(parseTable({ kind: 'Status' }), undefined);
 });
 
@@ -243,13 +243,13 @@ t.test('an owner tree runs from the root owner to all dependents, and stops at c
 const textsOf = (log: LogLines) => log.lines().map(({ text }) => text);
 
 t.test('a followed log continues where its stream ended, without missing or repeated lines', async (t) => {
-  const wide = 'x'.repeat(10_000);
-  const written = ['09:01 one', '09:02 two', '09:02 two', '09:02 three', `09:03 ${wide}`, '09:04 four', ''];
-  const fullText = written.join('\n');
-  const whole = new LogLines(100, true);
-  whole.push(fullText);
-  t.match(textsOf(whole), ['09:01 one', '09:02 two', '09:02 two', '09:02 three', /x$/, /x$/, '09:04 four']);
-  const wrong: number[] = [];
+  const longLine = 'x'.repeat(10_000);
+  const writtenLines = ['09:01 one', '09:02 two', '09:02 two', '09:02 three', `09:03 ${longLine}`, '09:04 four', ''];
+  const fullText = writtenLines.join('\n');
+  const uninterruptedLog = new LogLines(100, true);
+  uninterruptedLog.push(fullText);
+  t.match(textsOf(uninterruptedLog), ['09:01 one', '09:02 two', '09:02 two', '09:02 three', /x$/, /x$/, '09:04 four']);
+  const failingOffsets: number[] = [];
   // Break the stream at every offset, but take large steps through the long line.
   for (let breakOffset = 0; breakOffset <= fullText.length; breakOffset += breakOffset > 50 && breakOffset < 10_000 ? 997 : 1) {
     const log = new LogLines(100, true);
@@ -257,13 +257,13 @@ t.test('a followed log continues where its stream ended, without missing or repe
     log.push(fullText.slice(0, breakOffset));
     const { sinceTime: since = '' } = log.nextQuery;
     log.beginStream();
-    log.push(written.filter((line) => line === '' || line >= since).join('\n'));
-    if (textsOf(log).join() !== textsOf(whole).join()) wrong.push(breakOffset);
+    log.push(writtenLines.filter((line) => line === '' || line >= since).join('\n'));
+    if (textsOf(log).join() !== textsOf(uninterruptedLog).join()) failingOffsets.push(breakOffset);
   }
-  t.strictSame(wrong, [], 'the same lines, wherever the stream breaks');
-  whole.beginStream();
-  whole.push('09:04 four\n09:05 the next run\n');
-  t.strictSame(textsOf(whole).slice(-2), ['09:04 four', '09:05 the next run']);
+  t.strictSame(failingOffsets, [], 'the same lines, wherever the stream breaks');
+  uninterruptedLog.beginStream();
+  uninterruptedLog.push('09:04 four\n09:05 the next run\n');
+  t.strictSame(textsOf(uninterruptedLog).slice(-2), ['09:04 four', '09:05 the next run']);
   const burstLog = new LogLines(9_999, false);
   t.strictSame(burstLog.nextQuery, { tailLines: 2_000 });
   burstLog.push('09:00 at once\n'.repeat(2_000));
@@ -392,8 +392,8 @@ t.test("the scheduling matrix shows each plugin's result for each node", async (
   );
   t.strictSame(matrix.rows[0]?.cells, [
     { kind: 'none' },
-    { kind: 'score', score: 50, weighted: 50 },
-    { kind: 'score', score: 50, weighted: 100 },
+    { kind: 'score', score: 50, weightedScore: 50 },
+    { kind: 'score', score: 50, weightedScore: 100 },
   ]);
   t.strictSame(matrix.rows[1]?.cells[1], { kind: 'refused', reasons: ['Insufficient cpu'] });
   t.strictSame(matrix.unnamedRejections, [{ plugin: 'TaintToleration', reasons: ['untolerated'], nodes: 5 }]);

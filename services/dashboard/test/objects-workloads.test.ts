@@ -1,6 +1,6 @@
 import type { Deployment, Job, Node, Pod, ReplicaSet, StatefulSet } from '@kubelab/api';
 import t from 'tap';
-import { isUnhealthyCondition, toNodeCard, computeNodeLoads, shareOf, taintText } from '../page/src/objects/model/nodes.js';
+import { isUnhealthyCondition, toNodeCard, computeNodeLoads, usageFractions, taintText } from '../page/src/objects/model/nodes.js';
 import { bytesText, cpuText, podAmounts, toPodCell, podTone } from '../page/src/objects/model/pods.js';
 import { restartPatch, undoPatch } from '../page/src/objects/model/rollout-patches.js';
 import {
@@ -43,17 +43,17 @@ t.test('pod requests: containers and sidecars, or the largest init container, pl
     resources: { requests: { cpu, memory } },
     ...overrides,
   });
-  const withRequests = buildPod({
+  const podWithRequests = buildPod({
     spec: {
       containers: [buildContainer('100m', '64Mi'), buildContainer('0.4', '64Mi')],
       initContainers: [buildContainer('50m', '32Mi', { restartPolicy: 'Always' }), buildContainer('1', '1Mi')],
       overhead: { cpu: '10m' },
     },
   });
-  const { cpu, memoryBytes } = podAmounts(withRequests, 'requests');
+  const { cpu, memoryBytes } = podAmounts(podWithRequests, 'requests');
   t.equal(cpu.toFixed(3), '1.060', 'the init container with the sidecar before it');
   t.equal(memoryBytes, (64 + 64 + 32) * 2 ** 20, 'the containers with the sidecar');
-  t.strictSame(podAmounts(withRequests, 'limits'), { cpu: 0.01, memoryBytes: 0 });
+  t.strictSame(podAmounts(podWithRequests, 'limits'), { cpu: 0.01, memoryBytes: 0 });
   t.strictSame([0, 0.25, 1.5, 2].map(cpuText), ['0', '250m', '1.5', '2']);
   t.strictSame([0, 512, 1536, 2 ** 30 * 12].map(bytesText), ['0', '512B', '1.5Ki', '12Gi']);
 });
@@ -220,7 +220,7 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
       ],
     },
   };
-  const withRequests = (status: Pod['status'], cpu: string) =>
+  const podWithRequests = (status: Pod['status'], cpu: string) =>
     toPodCell(
       buildPod({
         spec: { containers: [{ name: 'c', resources: { requests: { cpu } } }] },
@@ -228,11 +228,11 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
       }),
       '',
     );
-  const used = new Map([['node-1', { cpu: 0.1, memoryBytes: 5 }]]);
+  const usageByNode = new Map([['node-1', { cpu: 0.1, memoryBytes: 5 }]]);
   const [load] = computeNodeLoads(
     [toNodeCard(node, 'NotReady')],
-    [withRequests({ phase: 'Running' }, '500m'), withRequests({ phase: 'Succeeded' }, '1')],
-    used,
+    [podWithRequests({ phase: 'Running' }, '500m'), podWithRequests({ phase: 'Succeeded' }, '1')],
+    usageByNode,
   );
   t.equal(load?.requests.cpu, 0.5);
   t.equal(load?.pods.length, 2);
@@ -245,6 +245,6 @@ t.test('the load of a node is the requests of its pods, except finished ones', a
     [false, false],
   );
   t.strictSame(load?.node.taints.map(taintText), ['a=b:NoSchedule']);
-  t.strictSame(shareOf(3, 1, 2), { requested: 1, used: 0.5, isOvercommitted: true });
-  t.strictSame(shareOf(0, undefined, 0), { requested: 0, used: undefined, isOvercommitted: false });
+  t.strictSame(usageFractions(3, 1, 2), { requested: 1, used: 0.5, isOvercommitted: true });
+  t.strictSame(usageFractions(0, undefined, 0), { requested: 0, used: undefined, isOvercommitted: false });
 });

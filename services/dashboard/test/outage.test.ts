@@ -83,11 +83,11 @@ t.test('short delays of unrelated components become one notice, but outages stay
     }
     return activity.entries.map(({ name, text }) => `${name} ${text}`);
   };
-  const unrelated = ['node-2', 'dns-1', 'chaos-0', 'scheduler-0'];
-  t.strictSame(feedAfterTwoOutages(unrelated, 'silent'), [
+  const unrelatedComponents = ['node-2', 'dns-1', 'chaos-0', 'scheduler-0'];
+  t.strictSame(feedAfterTwoOutages(unrelatedComponents, 'silent'), [
     'The machine may be overloaded: 4 components responded up to 9.0 s late',
   ]);
-  t.equal(feedAfterTwoOutages(unrelated, 'down').length, 16);
+  t.equal(feedAfterTwoOutages(unrelatedComponents, 'down').length, 16);
   t.equal(feedAfterTwoOutages(['node-1', 'kube-proxy-1', 'cloud-controller-manager-0'], 'silent').length, 12);
 });
 
@@ -178,15 +178,15 @@ t.test('a finished Job cannot be suspended', async (t) => {
 
 t.test('RequestSlots queues requests over the limit and frees the slot of a failed request', async (t) => {
   const slots = new RequestSlots(1);
-  const started: string[] = [];
-  const send = (name: string) =>
+  const startedRequests: string[] = [];
+  const sendFailingRequest = (name: string) =>
     slots.run(async () => {
-      started.push(name);
+      startedRequests.push(name);
       throw new Error(name);
     });
-  const requests = ['pods', 'nodes'].map(send);
-  t.strictSame(started, ['pods']);
+  const requests = ['pods', 'nodes'].map(sendFailingRequest);
+  t.strictSame(startedRequests, ['pods']);
   await Promise.allSettled(requests);
-  await t.rejects(send('services'));
-  t.strictSame(started, ['pods', 'nodes', 'services']);
+  await t.rejects(sendFailingRequest('services'));
+  t.strictSame(startedRequests, ['pods', 'nodes', 'services']);
 });

@@ -13,7 +13,7 @@ import {
   essentialSpans,
   mainPath,
   flattenTree,
-  sequenceOf,
+  buildSequence,
   spanSubject,
   type TraceNode,
 } from '../page/src/model/trace-layout.js';
@@ -71,7 +71,7 @@ t.test("RaftHistory returns each member's status at a given time", async (t) => 
   t.strictSame(rolesAt(250), [undefined, 'follower']);
   t.strictSame(rolesAt(500), ['follower', 'leader']);
   t.strictSame(
-    history.events.map(({ atMs, member: who, text }) => [atMs, who, text]),
+    history.events.map(({ atMs, member: memberName, text }) => [atMs, memberName, text]),
     [
       [200, 'etcd-raft-0', 'is not responding'],
       [300, 'etcd-raft-1', 'leader in term 2'],
@@ -94,10 +94,10 @@ t.test("RaftHistory returns each member's status at a given time", async (t) => 
 t.test('the history of Raft is bounded', async (t) => {
   const history = new RaftHistory();
   for (let timeMs = 0; timeMs < 7_000; timeMs += 1) history.add(timeMs, 'm', buildMemberStatus('m', { lastIndex: timeMs }));
-  t.equal(history.span()?.fromMs, 1_000);
+  t.equal(history.timeRange()?.fromMs, 1_000);
 });
 
-const span = (spanId: string, instance: string, name: string, startMs: number): SpanRecord => ({
+const buildSpan = (spanId: string, instance: string, name: string, startMs: number): SpanRecord => ({
   traceId: 't',
   spanId,
   parentSpanId: '',
@@ -116,20 +116,20 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
   const buildNode = (record: SpanRecord, ...children: TraceNode[]): TraceNode => ({ span: record, children });
   const tree = [
     buildNode(
-      span('1', 'apiserver-0', 'POST deployments', 0),
+      buildSpan('1', 'apiserver-0', 'POST deployments', 0),
       buildNode(
-        { ...span('2', 'apiserver-0', 'store txn', 1), kind: 'client' },
-        buildNode(span('3', 'etcd-raft-0', 'raft propose', 2)),
+        { ...buildSpan('2', 'apiserver-0', 'store txn', 1), kind: 'client' },
+        buildNode(buildSpan('3', 'etcd-raft-0', 'raft propose', 2)),
       ),
       buildNode(
-        span('4', 'apiserver-1', 'watch deployments', 3),
-        buildNode(span('5', 'controller-manager-0', 'reconcile deployment', 4)),
+        buildSpan('4', 'apiserver-1', 'watch deployments', 3),
+        buildNode(buildSpan('5', 'controller-manager-0', 'reconcile deployment', 4)),
       ),
       buildNode(
-        span('6', 'apiserver-1', 'watch deployments', 3),
+        buildSpan('6', 'apiserver-1', 'watch deployments', 3),
         buildNode(
-          span('7', 'controller-manager-0', 'reconcile deployment', 5),
-          buildNode(span('8', 'apiserver-1', 'POST replicasets', 6)),
+          buildSpan('7', 'controller-manager-0', 'reconcile deployment', 5),
+          buildNode(buildSpan('8', 'apiserver-1', 'POST replicasets', 6)),
         ),
       ),
     ),
@@ -138,7 +138,7 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
     flattenTree(essentialSpans(tree), new Set(collapsedIds)).map((row) => `${row.depth}:${row.span.spanId}`);
   t.strictSame(rowIds(), ['0:1', '1:2', '1:6', '2:7', '3:8'], 'without Raft and spans that had no effect');
   t.strictSame(rowIds(['6']), ['0:1', '1:2', '1:6']);
-  const { lanes, arrows } = sequenceOf(essentialSpans(tree));
+  const { lanes, arrows } = buildSequence(essentialSpans(tree));
   t.strictSame(lanes, ['client', 'apiserver-0', 'etcd-raft-0', 'apiserver-1', 'controller-manager-0']);
   t.strictSame(
     arrows.map(({ from, to }) => `${from} > ${to}`),
@@ -156,7 +156,7 @@ t.test('a trace is laid out as a tree, a sequence diagram and a main path', asyn
 
 t.test("a span's subject is derived from its URL path or etcd key", async (t) => {
   const subjectOf = (attributes: SpanRecord['attributes']) =>
-    spanSubject({ ...span('1', 'a', 'b', 0), attributes });
+    spanSubject({ ...buildSpan('1', 'a', 'b', 0), attributes });
   t.equal(subjectOf({ 'url.path': '/apis/apps/v1/namespaces/default/deployments/web/status' }), 'default/web');
   t.equal(subjectOf({ 'url.path': '/api/v1/nodes/node-1?watch=true' }), 'node-1');
   t.equal(subjectOf({ 'url.path': '/api/v1/namespaces/default/pods' }), 'default');

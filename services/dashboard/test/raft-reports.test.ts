@@ -22,7 +22,7 @@ async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => 
     const world = simulation.world(name);
     return { world, telemetry: silentTelemetry(world, 'test', name), links: createLinks() };
   };
-  const serving = memberNames.map((name) => {
+  const serversStarted = memberNames.map((name) => {
     const context = createContext(name);
     const debug = debugService({
       ...context,
@@ -47,7 +47,7 @@ async function startViewers(t: Test, statusOf: (name: string, nowMs: number) => 
   const liveData = createLiveData(context, clients, () => undefined);
   const viewers = new Viewers(context, clients, new MessageFeed(context, clients), () => liveData.states());
   await simulation.run({ untilMs: 5_000 });
-  await Promise.all(serving);
+  await Promise.all(serversStarted);
   t.teardown(() => {
     viewers.stop();
     liveData.stop();

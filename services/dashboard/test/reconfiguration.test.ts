@@ -7,7 +7,7 @@ import { LiveValue, createLinks, noBytes, serveWire } from '@kubelab/wire';
 import { type Address, createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { buildCard } from '../page/src/model/cards.js';
-import { withPresentNames } from '../page/src/model/fault-fields.js';
+import { withExistingInstances } from '../page/src/model/fault-fields.js';
 import { ActivityLog } from '../page/src/model/happenings.js';
 import { fitLayout } from '../page/src/model/layout.js';
 import { quorumAt, quorumText } from '../page/src/model/quorum.js';
@@ -31,7 +31,7 @@ t.test('status polling tracks added and removed components; a new component show
   const components = new LiveValue(addressesOf('node-1'));
   const context = createContext('dashboard-0');
   const clients = createComponentClients(context, tls, components);
-  const polls = pollStatus(context, clients, { onChange: () => {}, silent: () => {} });
+  const polls = pollStatus(context, clients, { onChange: () => {}, onUnresponsive: () => {} });
   const statesAfter = async (seconds: number) => {
     await simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
     return polls.states().map(({ name, state }) => `${name} ${state}`);
@@ -73,16 +73,16 @@ t.test('the Raft view shows the membership at a given time, and counts voters fo
 
 t.test('a removal is shown as one event, and not as a failure', async (t) => {
   const activity = new ActivityLog();
-  const snapshot = (name: string, state: 'running' | 'down') => ({
+  const buildSnapshot = (name: string, state: 'running' | 'down') => ({
     name,
     state,
     sinceMs: 1,
     role: '',
     restarts: 0,
   });
-  activity.recordComponents([snapshot('node-1', 'running')], 0);
-  activity.recordComponents([snapshot('node-1', 'down'), snapshot('node-2', 'running')], 1);
-  activity.recordComponents([snapshot('node-2', 'running')], 2);
+  activity.recordComponents([buildSnapshot('node-1', 'running')], 0);
+  activity.recordComponents([buildSnapshot('node-1', 'down'), buildSnapshot('node-2', 'running')], 1);
+  activity.recordComponents([buildSnapshot('node-2', 'running')], 2);
   t.strictSame(
     activity.entries.map(({ name, text }) => `${name} ${text}`),
     ['node-1 was removed from the cluster', 'node-2 was added to the cluster'],
@@ -111,8 +111,8 @@ t.test('a node with an external kubelet gets a topology box that shows its zone 
 t.test('the fault form proposes components that exist', async (t) => {
   const names = ['etcd-raft-1', 'etcd-raft-3', 'etcd-raft-4'];
   t.equal(
-    withPresentNames('etcd-raft-0 / etcd-raft-1, etcd-raft-2', names),
+    withExistingInstances('etcd-raft-0 / etcd-raft-1, etcd-raft-2', names),
     'etcd-raft-3 / etcd-raft-1, etcd-raft-4',
   );
-  t.equal(withPresentNames('10000', names), '10000');
+  t.equal(withExistingInstances('10000', names), '10000');
 });

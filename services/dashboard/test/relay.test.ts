@@ -8,10 +8,10 @@ t.test('a stream runs as the signed-in user, whichever user the request names', 
     forwardedRequests.push(head);
     throw new WireError('unavailable', 'chaos-0 is down');
   };
-  const visitor = { commonName: 'learner', organizations: ['kubelab:operators'] };
-  relay({ openStream }, 'chaos-0', 'scenario.run', visitor).onMessage({
+  const user = { commonName: 'learner', organizations: ['kubelab:operators'] };
+  relay({ openStream }, 'chaos-0', 'scenario.run', user).onMessage({
     lab: 'ndots',
     as: { commonName: 'admin' },
   });
-  t.strictSame(forwardedRequests, [{ lab: 'ndots', as: visitor }]);
+  t.strictSame(forwardedRequests, [{ lab: 'ndots', as: user }]);
 });

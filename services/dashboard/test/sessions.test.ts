@@ -3,7 +3,7 @@ import { createSessions } from '../src/sessions.js';
 
 const admin = { commonName: 'kubernetes-admin', organizations: ['system:masters', 'kubelab:operators'] };
 
-function worldAt(startMs: number) {
+function createFakeWorld(startMs: number) {
   let nowMs = startMs;
   let randomCalls = 0;
   return {
@@ -25,7 +25,7 @@ function worldAt(startMs: number) {
 }
 
 t.test('a sign-in token works once, for its user, within five minutes', async (t) => {
-  const world = worldAt(1_000);
+  const world = createFakeWorld(1_000);
   const sessions = createSessions(world, 'key');
   const token = sessions.mintToken(admin);
   t.strictSame(sessions.redeemToken(token), admin);
@@ -37,30 +37,30 @@ t.test('a sign-in token works once, for its user, within five minutes', async (t
 });
 
 t.test('the oldest tokens are evicted above the limit of 100', async (t) => {
-  const sessions = createSessions(worldAt(0), 'key');
+  const sessions = createSessions(createFakeWorld(0), 'key');
   const tokens = Array.from({ length: 101 }, () => sessions.mintToken(admin));
   t.equal(sessions.redeemToken(tokens[0] ?? ''), undefined);
   t.strictSame(sessions.redeemToken(tokens[1] ?? ''), admin);
 });
 
 t.test('a session survives a restart, but not expiry, tampering or a key change', async (t) => {
-  const world = worldAt(0);
-  const sealed = createSessions(world, 'key').seal(admin);
+  const world = createFakeWorld(0);
+  const session = createSessions(world, 'key').createSession(admin);
   const restartedSessions = createSessions(world, 'key');
-  t.strictSame(restartedSessions.verifySession(sealed), admin);
-  t.equal(createSessions(world, 'another').verifySession(sealed), undefined);
-  const [payload = '', signature = ''] = sealed.split('.');
+  t.strictSame(restartedSessions.verifySession(session), admin);
+  t.equal(createSessions(world, 'another').verifySession(session), undefined);
+  const [payload = '', signature = ''] = session.split('.');
   const forgedPayload = JSON.stringify({ ...admin, commonName: 'somebody', untilMs: 1e15 });
   t.equal(restartedSessions.verifySession(`${Buffer.from(forgedPayload).toString('base64url')}.${signature}`), undefined);
   t.equal(restartedSessions.verifySession(`${payload}.`), undefined);
   t.equal(restartedSessions.verifySession('nonsense'), undefined);
   world.advanceTime(12 * 3_600_000);
-  t.equal(restartedSessions.verifySession(sealed), undefined);
+  t.equal(restartedSessions.verifySession(session), undefined);
 });
 
 t.test('signing out ends the session', async (t) => {
-  const sessions = createSessions(worldAt(0), 'key');
-  const sealed = sessions.seal(admin);
-  sessions.revoke(sealed);
-  t.equal(sessions.verifySession(sealed), undefined);
+  const sessions = createSessions(createFakeWorld(0), 'key');
+  const session = sessions.createSession(admin);
+  sessions.revoke(session);
+  t.equal(sessions.verifySession(session), undefined);
 });

@@ -12,7 +12,7 @@ import { type PodCell, toPodCell } from '../page/src/objects/model/pods.js';
 
 type State = 'running' | 'starting' | 'silent' | 'down';
 
-const snapshot = (name: string, state: State, role: string, sinceMs = 0) => {
+const buildSnapshot = (name: string, state: State, role: string, sinceMs = 0) => {
   return { name, state, role, sinceMs, restarts: 0, ready: state === 'running' };
 };
 const linesOf = ({ entries }: ActivityLog) =>
@@ -21,7 +21,7 @@ const linesOf = ({ entries }: ActivityLog) =>
 t.test('a leader failure is listed before the election, even if it is reported later', async (t) => {
   const activity = new ActivityLog();
   activity.recordComponents(
-    [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'follower')],
+    [buildSnapshot('etcd-raft-0', 'running', 'leader'), buildSnapshot('etcd-raft-1', 'running', 'follower')],
     0,
   );
   activity.recordRaft([{ name: 'etcd-raft-1', role: 'follower', term: 2, leader: 'etcd-raft-0' }], 0);
@@ -33,15 +33,15 @@ t.test('a leader failure is listed before the election, even if it is reported l
   for (const atMs of [1_200, 1_400]) {
     activity.recordRaft(twoLeaders, atMs);
     activity.recordComponents(
-      [snapshot('etcd-raft-0', 'running', 'leader'), snapshot('etcd-raft-1', 'running', 'leader')],
+      [buildSnapshot('etcd-raft-0', 'running', 'leader'), buildSnapshot('etcd-raft-1', 'running', 'leader')],
       atMs,
     );
   }
-  const newLeader = snapshot('etcd-raft-1', 'running', 'leader');
-  activity.recordComponents([snapshot('etcd-raft-0', 'silent', '', 1_000), newLeader], 2_000);
-  activity.recordComponents([snapshot('etcd-raft-0', 'down', '', 1_000), newLeader], 3_000);
-  activity.recordComponents([snapshot('etcd-raft-0', 'starting', '', 3_500), newLeader], 4_000);
-  activity.recordComponents([snapshot('etcd-raft-0', 'running', 'follower', 3_500), newLeader], 5_000);
+  const newLeader = buildSnapshot('etcd-raft-1', 'running', 'leader');
+  activity.recordComponents([buildSnapshot('etcd-raft-0', 'silent', '', 1_000), newLeader], 2_000);
+  activity.recordComponents([buildSnapshot('etcd-raft-0', 'down', '', 1_000), newLeader], 3_000);
+  activity.recordComponents([buildSnapshot('etcd-raft-0', 'starting', '', 3_500), newLeader], 4_000);
+  activity.recordComponents([buildSnapshot('etcd-raft-0', 'running', 'follower', 3_500), newLeader], 5_000);
   t.strictSame(linesOf(activity), [
     '1000 etcd-raft-0 is down',
     '1200 etcd-raft-1 is the new leader in term 3',
@@ -84,7 +84,7 @@ t.test('a stale active role of the former scheduler is not reported as a takeove
   const roles = ['active standby', 'active active', 'standby active', 'active active', 'standby active'];
   roles.forEach((pair, atMs) => {
     activity.recordComponents(
-      pair.split(' ').map((role, index) => snapshot(`scheduler-${index}`, 'running', role)),
+      pair.split(' ').map((role, index) => buildSnapshot(`scheduler-${index}`, 'running', role)),
       atMs,
     );
   });
@@ -115,22 +115,22 @@ t.test("a card shows its component's status, and a stale leader is not shown as 
   });
   const successor = buildMember(1, 'leader', 3, 'etcd-raft-1');
   const cardOfFirstMember = (state: State, role: string, status: ReturnType<typeof buildMember>) =>
-    buildCard('etcd-raft-0', snapshot('etcd-raft-0', state, role), [status, successor]);
-  const stale = buildMember(0, 'leader', 2, 'etcd-raft-0');
-  t.match(cardOfFirstMember('running', 'leader', stale), { isLeader: false, statusText: 'replaced' });
-  t.match(cardOfFirstMember('down', 'leader', stale), { isLeader: false, statusText: 'down' });
+    buildCard('etcd-raft-0', buildSnapshot('etcd-raft-0', state, role), [status, successor]);
+  const staleLeader = buildMember(0, 'leader', 2, 'etcd-raft-0');
+  t.match(cardOfFirstMember('running', 'leader', staleLeader), { isLeader: false, statusText: 'replaced' });
+  t.match(cardOfFirstMember('down', 'leader', staleLeader), { isLeader: false, statusText: 'down' });
   t.match(cardOfFirstMember('starting', 'preCandidate', buildMember(0, 'preCandidate', 2, '')), { statusText: 'cut off' });
-  t.match(cardOfFirstMember('starting', '', stale), { statusText: 'starting' });
-  t.match(buildCard('etcd-raft-1', snapshot('etcd-raft-1', 'running', 'follower'), [stale, successor]), {
+  t.match(cardOfFirstMember('starting', '', staleLeader), { statusText: 'starting' });
+  t.match(buildCard('etcd-raft-1', buildSnapshot('etcd-raft-1', 'running', 'follower'), [staleLeader, successor]), {
     isLeader: true,
     statusText: 'leader · term 3',
   });
-  t.match(buildCard('node-1', snapshot('node-1', 'running', 'serving'), []), {
+  t.match(buildCard('node-1', buildSnapshot('node-1', 'running', 'serving'), []), {
     title: 'kubelet',
     statusText: 'runs pods',
   });
-  t.match(buildCard('node-1', snapshot('node-1', 'starting', 'serving'), []), { statusText: 'not ready' });
-  const customScheduler = { ...snapshot('scheduler-2', 'running', 'standby'), program: 'kube-scheduler' };
+  t.match(buildCard('node-1', buildSnapshot('node-1', 'starting', 'serving'), []), { statusText: 'not ready' });
+  const customScheduler = { ...buildSnapshot('scheduler-2', 'running', 'standby'), program: 'kube-scheduler' };
   t.match(buildCard('scheduler-2', customScheduler, []), { statusText: 'standby · kube-scheduler' });
 });
 
@@ -171,10 +171,10 @@ t.test('a replacement pod is reported as a move from the lost pod once it is sch
 t.test('scaling to zero and back is not a pod move, but is reported as a Service outage', async (t) => {
   const moveTracker = new PodMoveTracker();
   const originalPod = buildPod('web-a', 'node-1');
-  const scaledTo = (desired: number, ...pods: PodCell[]) =>
+  const countMovesAtScale = (desired: number, ...pods: PodCell[]) =>
     moveTracker.update(pods, 0, [{ uid: originalPod.owner, desired }]).length;
-  t.strictSame([scaledTo(1, originalPod), scaledTo(0), scaledTo(1, buildPod('web-b', 'node-2'))], [0, 0, 0]);
-  t.equal(scaledTo(1, buildPod('web-c', 'node-1')), 1, 'a lost pod is replaced');
+  t.strictSame([countMovesAtScale(1, originalPod), countMovesAtScale(0), countMovesAtScale(1, buildPod('web-b', 'node-2'))], [0, 0, 0]);
+  t.equal(countMovesAtScale(1, buildPod('web-c', 'node-1')), 1, 'a lost pod is replaced');
   const activity = new ActivityLog();
   for (const [index, serves] of [false, true, false, true].entries())
     activity.recordServices(new Map([['a/web', serves]]), index * 2_500);

@@ -6,7 +6,7 @@ import t from 'tap';
 import type { Box, PlacedCard, Size } from '../page/src/model/boxes.js';
 import { fitLayout, type Layout } from '../page/src/model/layout.js';
 import { plannedLinks, type Route, routeOf } from '../page/src/model/routes.js';
-import { moveAlong, trackOf } from '../page/src/model/track.js';
+import { moveAlong, buildTrack } from '../page/src/model/track.js';
 
 function componentNamesOf(topology: Partial<Topology>): string[] {
   const defaults = { etcdMembers: 3, apiservers: 2, electedInstances: 2, nodes: 2, dnsServers: 2 };
@@ -115,15 +115,15 @@ function touches({ x, y, width, height }: Box, points: Route, margin: number): b
 
 t.test('a link connects its two cards without crossing another card', async (t) => {
   for (const layout of layouts) {
-    const wrong = linksOf(layout).flatMap(([a, b]) => {
-      const { points } = trackOf(routeOf(a, b, layout));
+    const badLinks = linksOf(layout).flatMap(([a, b]) => {
+      const { points } = buildTrack(routeOf(a, b, layout));
       const connectsBothCards = touches(a, points.slice(0, 1), 1) && touches(b, points.slice(-1), 1);
       const crossedCards = [...layout.places.values()].filter((place) => touches(place, points, -1));
       return connectsBothCards && crossedCards.length === 0
         ? []
         : [`${a.name} to ${b.name}: ${crossedCards.map(({ name }) => name)}`];
     });
-    t.strictSame(wrong, []);
+    t.strictSame(badLinks, []);
   }
 });
 
@@ -137,7 +137,7 @@ t.test("each client's link attaches to the apiserver card at a different point",
 });
 
 t.test('a moving message is at the right position after a distance', async (t) => {
-  const track = trackOf([
+  const track = buildTrack([
     { x: 0, y: 0 },
     { x: 10, y: 0 },
     { x: 10, y: 20 },

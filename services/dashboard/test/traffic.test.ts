@@ -3,7 +3,7 @@
 
 import type { MessageRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { shortKind, Traffic } from '../src/live/traffic.js';
+import { normalizeKind, Traffic } from '../src/live/traffic.js';
 
 const buildMessage = (overrides: Partial<MessageRecord>): MessageRecord => ({
   timeMs: 1,
@@ -22,7 +22,7 @@ t.test('a frame has the traffic since the previous one, and each name is sent on
   traffic.add(buildMessage({}));
   traffic.add(buildMessage({ bytes: 5 }));
   traffic.add(buildMessage({ to: 'c', kind: 'AppendEntries' }));
-  t.strictSame(traffic.take(), {
+  t.strictSame(traffic.takeFrame(), {
     edges: {
       first: 0,
       names: [
@@ -35,8 +35,8 @@ t.test('a frame has the traffic since the previous one, and each name is sent on
   });
   traffic.add(buildMessage({ to: 'c' }));
   const noNewNames = { edges: { first: 2, names: [] }, kinds: { first: 2, names: [] } };
-  t.strictSame(traffic.take(), { ...noNewNames, flow: [1, 0, 1, 10] });
-  t.strictSame(traffic.take(), { ...noNewNames, flow: [] });
+  t.strictSame(traffic.takeFrame(), { ...noNewNames, flow: [1, 0, 1, 10] });
+  t.strictSame(traffic.takeFrame(), { ...noNewNames, flow: [] });
 });
 
 t.test('namespaces and object names are removed from a message kind', async (t) => {
@@ -49,16 +49,16 @@ t.test('namespaces and object names are removed from a message kind', async (t) 
     'GET /readyz': 'GET readyz',
     'watch MODIFIED': 'watch MODIFIED',
   };
-  for (const [kind, short] of Object.entries(cases)) t.equal(shortKind(kind), short);
+  for (const [kind, expectedKind] of Object.entries(cases)) t.equal(normalizeKind(kind), expectedKind);
 });
 
 t.test('kinds and links beyond the limit are combined or omitted', async (t) => {
   const traffic = new Traffic();
   for (let index = 0; index < 1_000; index += 1) traffic.add(buildMessage({ kind: `kind${index}` }));
-  const { kinds, flow } = traffic.take();
+  const { kinds, flow } = traffic.takeFrame();
   t.equal(kinds.names.length, 500);
-  const total = flow.filter((_value, index) => index % 4 === 2).reduce((sum, count) => sum + count, 0);
-  t.equal(total, 1_000, 'nothing is lost');
+  const totalMessages = flow.filter((_value, index) => index % 4 === 2).reduce((sum, count) => sum + count, 0);
+  t.equal(totalMessages, 1_000, 'nothing is lost');
   for (let index = 0; index < 3_000; index += 1) traffic.add(buildMessage({ from: `c${index}` }));
   t.ok(traffic.nameTables().edges.names.length <= 2_000);
 });

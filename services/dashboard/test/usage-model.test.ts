@@ -39,8 +39,8 @@ t.test("URL parameters select the Usage view's scope, filters and period", async
 
 t.test('a zoomed period is at least one minute long and never extends into the future', async (t) => {
   t.has(periodChanges({ sinceMs: 500_000, untilMs: 502_000 }, 1e9), { sinceMs: '471000', untilMs: '531000' });
-  const wider = shiftPeriod({ sinceMs: 900_000, untilMs: 1e6 }, [-0.5, 0.5]);
-  t.has(periodChanges(wider, 1e6), { sinceMs: '800000', untilMs: '1000000' });
+  const widerPeriod = shiftPeriod({ sinceMs: 900_000, untilMs: 1e6 }, [-0.5, 0.5]);
+  t.has(periodChanges(widerPeriod, 1e6), { sinceMs: '800000', untilMs: '1000000' });
 });
 
 t.test("a workload's legend link drills down to its pods", async (t) => {

@@ -36,9 +36,9 @@ async function startWebServer() {
     immutable: false,
     bytes: { identity: Buffer.from('<title>kubelab</title>') },
   };
-  const [secure, httpPort] = [await findFreePort(), await findFreePort()];
+  const [httpsPort, httpPort] = [await findFreePort(), await findFreePort()];
   const webServer = await serveWeb({
-    secure: { host, port: secure },
+    httpsAddress: { host, port: httpsPort },
     httpListen: { host, port: httpPort },
     tls: { ...serverCertificate, caPem: authority.certPem, identity: subject },
     assets: new Map([['/index.html', indexPage]]),
@@ -52,10 +52,10 @@ async function startWebServer() {
       close: () => undefined,
     },
     service: {
-      handle: async (path, _body, visitor) => (path === 'session' ? { user: visitor.commonName } : undefined),
-      upgrade: (_url, visitor, client) =>
+      handle: async (path, _body, user) => (path === 'session' ? { user: user.commonName } : undefined),
+      upgrade: (_url, user, client) =>
         serveSocket(client, {
-          onOpen: (send) => void send(JSON.stringify({ user: visitor.commonName })),
+          onOpen: (send) => void send(JSON.stringify({ user: user.commonName })),
           onMessage: () => {
             throw new TypeError('Cannot convert object to primitive value');
           },
@@ -76,7 +76,7 @@ async function signIn(token: string): Promise<Response> {
   return fetch(`${origin}/dashboard/login`, { method: 'POST', headers, body: JSON.stringify({ token }) });
 }
 
-async function sessionOf(response: Response): Promise<string> {
+async function readSession(response: Response): Promise<string> {
   const { session }: { session: string } = JSON.parse(await response.text());
   return session;
 }
@@ -92,7 +92,7 @@ t.test(
     t.match(await linkResponse.text(), '<title>kubelab</title>');
     const loginResponse = await signIn(token);
     t.equal(loginResponse.headers.get('set-cookie'), null);
-    const session = await sessionOf(loginResponse);
+    const session = await readSession(loginResponse);
     t.match(await (await getSession({ authorization: `Bearer ${session}` })).json(), {
       user: 'kubernetes-admin',
     });
@@ -123,7 +123,7 @@ t.test('a non-browser client that follows a sign-in link gets a session cookie',
 });
 
 t.test('a WebSocket sends the session as a subprotocol, which the response does not repeat', async (t) => {
-  const session = await sessionOf(await signIn(mintToken()));
+  const session = await readSession(await signIn(mintToken()));
   const bearer = `base64url.bearer.authorization.k8s.io.${Buffer.from(session).toString('base64url')}`;
   const ws = new WebSocket(`ws://${host}:${port}/dashboard/live`, ['v1.page.kubelab.dev', bearer], {
     origin,
@@ -140,7 +140,7 @@ t.test('a WebSocket sends the session as a subprotocol, which the response does 
 });
 
 /** Sends a WebSocket upgrade request over a raw socket, and returns the response's status line. */
-async function upgradeStatusLine(path: string, ...headers: string[]): Promise<string> {
+async function sendRawUpgrade(path: string, ...headers: string[]): Promise<string> {
   const socket = connect({ host, port });
   const lines = [`GET ${path} HTTP/1.1`, `host: ${host}:${port}`, `origin: ${origin}`, ...headers];
   socket.write(`${lines.join('\r\n')}\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n`);
@@ -150,11 +150,11 @@ async function upgradeStatusLine(path: string, ...headers: string[]): Promise<st
 }
 
 t.test('malformed requests do not crash the server', async (t) => {
-  t.match(await upgradeStatusLine('//'), / 401 /);
-  t.match(await upgradeStatusLine('*'), / 400 /);
-  t.match(await upgradeStatusLine('http://[/'), / 400 /);
-  const session = await sessionOf(await signIn(mintToken()));
-  t.match(await upgradeStatusLine('/api/v1/pods?watch=1', `authorization: Bearer ${session}`), / 400 /);
+  t.match(await sendRawUpgrade('//'), / 401 /);
+  t.match(await sendRawUpgrade('*'), / 400 /);
+  t.match(await sendRawUpgrade('http://[/'), / 400 /);
+  const session = await readSession(await signIn(mintToken()));
+  t.match(await sendRawUpgrade('/api/v1/pods?watch=1', `authorization: Bearer ${session}`), / 400 /);
   t.equal((await fetch(`${origin}//`)).status, 404);
   t.equal(
     (await getSession({ authorization: 'Bearer .', cookie: '=;;' })).status,

@@ -6,7 +6,7 @@ import {
   type Service,
   serviceKind,
 } from '@kubelab/api';
-import { Client, connectApiserver, Informer, watchableProcess } from '@kubelab/client';
+import { Client, connectApiserver, Informer, createWatchableProcess } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
@@ -69,7 +69,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     forwarder: new Forwarder({
       clock: world.clock,
       exchange: config.sockets?.exchange ?? new NetworkExchange(world, { egressSocket: config.egressSocket }),
-      servers: () => upstreamsOf(world, config),
+      getServers: () => readUpstreams(world, config),
     }),
     messages: telemetry.messages,
     metrics: telemetry.metrics,
@@ -80,8 +80,8 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
   const listener = await listen(world, dnsListen, (...query) => responder.handle(...query));
   if (dnsListen.port !== 0 && dnsListen.port !== listener.address.port)
     log.warn({ address: listener.address }, 'the DNS port is in use; another one is used');
-  const server = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
-  const { watch } = watchableProcess(context, { name, address: server.address, tls });
+  const rpcServer = await serveWire(context, { address: config.listen, tls, services: [config.debug] });
+  const { watch } = createWatchableProcess(context, { name, address: rpcServer.address, tls });
   const { clusterIp, peers, advertiseHost: host = dnsListen.host } = config;
   const publisher = new Publisher({
     world,
@@ -95,22 +95,22 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
     address: { host, port: listener.address.port },
   });
   for (const informer of allInformers) informer.start();
-  let stopped = false;
+  let isStopped = false;
   void Promise.all(allInformers.map((informer) => informer.whenSynced())).then(() => {
-    if (!stopped) publisher.start();
+    if (!isStopped) publisher.start();
   });
   return {
-    address: server.address,
+    address: rpcServer.address,
     dnsAddress: listener.address,
     role: () => 'serving',
     ready: isSynced,
     stop: async () => {
-      if (stopped) return;
-      stopped = true;
+      if (isStopped) return;
+      isStopped = true;
       await publisher.stop();
       for (const informer of allInformers) informer.stop();
       await listener.close();
-      await server.close();
+      await rpcServer.close();
       await transport.close();
     },
   };
@@ -120,7 +120,7 @@ export async function startDns(world: World, config: DnsConfig): Promise<Running
  * Rereads resolv.conf, which changes when the machine joins another network. Skips entries that lead back to
  * this server.
  */
-async function upstreamsOf(
+async function readUpstreams(
   world: World,
   { upstreams, clusterIp, dnsListen }: DnsConfig,
 ): Promise<readonly Address[]> {

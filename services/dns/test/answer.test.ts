@@ -1,12 +1,12 @@
 import type { Answer as ResourceRecord } from 'dns-packet';
 import t from 'tap';
 import { answerQuestion } from '../src/zone/answer.js';
-import { createClusterObjects, shop } from './cluster.js';
+import { createClusterObjects, shopCluster } from './cluster.js';
 
-const objects = createClusterObjects(shop);
+const objects = createClusterObjects(shopCluster);
 
 /**
- * Resolves a name against the `shop` fixture of cluster.ts, and returns one record per line. `ZONE` stands
+ * Resolves a name against the `shopCluster` fixture of cluster.ts, and returns one record per line. `ZONE` stands
  * for `cluster.local`, `+` marks an additional record, and `+ -> NAME` a name that must be resolved upstream.
  */
 function resolveToText(name: string, type: string): string {
@@ -20,12 +20,12 @@ function resolveToText(name: string, type: string): string {
 function formatRecord(record: ResourceRecord): string {
   if (record.type === 'SRV') {
     const { priority, weight, port, target } = record.data;
-    return `SRV ${priority} ${weight} ${port} ${short(target)}`;
+    return `SRV ${priority} ${weight} ${port} ${abbreviateZone(target)}`;
   }
-  return 'data' in record ? `${record.type} ${short(String(record.data))}` : record.type;
+  return 'data' in record ? `${record.type} ${abbreviateZone(String(record.data))}` : record.type;
 }
 
-const short = (name: string) => name.replace('cluster.local', 'ZONE');
+const abbreviateZone = (name: string) => name.replace('cluster.local', 'ZONE');
 
 const cases: readonly (readonly [what: string, question: string, ...answer: string[]])[] = [
   ['a ClusterIP', 'web.shop.svc.ZONE A', 'A 10.96.0.20'],

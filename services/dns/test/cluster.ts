@@ -19,8 +19,8 @@ export function createClusterObjects({ namespaces, services, slices }: Cluster):
       slices.filter(
         ({ metadata }) => metadata.namespace === namespace && metadata.labels?.[serviceNameLabel] === service,
       ),
-    servicesAt: (address) => services.filter((service) => clusterIpsOf(service).includes(address)),
-    slicesAt: (address) => slices.filter((slice) => endpointIpsOf(slice).includes(address)),
+    servicesWithIp: (address) => services.filter((service) => clusterIpsOf(service).includes(address)),
+    slicesWithIp: (address) => slices.filter((slice) => endpointIpsOf(slice).includes(address)),
   };
 }
 
@@ -48,7 +48,7 @@ export function slice(
 const httpPort = { name: 'http', port: 80, protocol: 'TCP' };
 
 /** A Service of each kind in the namespace `shop`. */
-export const shop: Cluster = {
+export const shopCluster: Cluster = {
   namespaces: ['shop', 'empty', 'kube-system'],
   services: [
     service('kube-dns', { clusterIP: '10.96.0.10', ports: [{ name: 'dns', port: 53 }] }, 'kube-system'),

@@ -34,10 +34,10 @@ t.test('with an egress socket, upstream queries go through that socket', async (
       client.end('HTTP/1.1 502 Bad Gateway\r\n\r\n');
       return;
     }
-    const server = connect({ host, port: Number(port) }, () => client.write('HTTP/1.1 200 OK\r\n\r\n'));
-    server.pipe(client).pipe(server);
-    server.on('error', () => client.destroy());
-    client.on('error', () => server.destroy());
+    const upstreamSocket = connect({ host, port: Number(port) }, () => client.write('HTTP/1.1 200 OK\r\n\r\n'));
+    upstreamSocket.pipe(client).pipe(upstreamSocket);
+    upstreamSocket.on('error', () => client.destroy());
+    client.on('error', () => upstreamSocket.destroy());
   });
   await new Promise<void>((resolve) => proxy.listen(socketPath, resolve));
   t.teardown(() => proxy.close());

@@ -90,9 +90,9 @@ t.test(
       const availableBytes = bytes - 12 - (name.length + 2) - 4 - optRecordBytes;
       t.equal(packet.answers?.length, Math.floor(availableBytes / 16), 'each record takes 16 bytes');
     }
-    const whole = roundTrip(encodeQuery(name), { answers: buildARecords(name, 100) }, tcpBytesMax);
-    t.match(whole, { flag_tc: false });
-    t.equal(whole.answers?.length, 100);
+    const tcpResponse = roundTrip(encodeQuery(name), { answers: buildARecords(name, 100) }, tcpBytesMax);
+    t.match(tcpResponse, { flag_tc: false });
+    t.equal(tcpResponse.answers?.length, 100);
   },
 );
 

@@ -73,16 +73,16 @@ const simulation = createSimulation({ seed: 1 });
 const advanceTime = (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms });
 
 /** Starts two servers. `exitCallbacks` maps the name of a server to a function that reports its exit to its peer. */
-async function startBoth(api = new FakeApi()) {
+async function startTwoServers(api = new FakeApi()) {
   const exitCallbacks = new Map<string, () => void>();
-  const silent = new Set<string>();
+  const unresponsiveServers = new Set<string>();
   const watch: WatchProcess = ({ to, onExit = () => {} }) => {
     exitCallbacks.set(to, onExit);
     return {
       exitedAtMs: 0,
       hasResponded: true,
       get isConnected() {
-        return !silent.has(to);
+        return !unresponsiveServers.has(to);
       },
       confirmExited: async () => true,
       close: () => {},
@@ -112,11 +112,11 @@ async function startBoth(api = new FakeApi()) {
     startPublisher('dns-1', { 'dns-0': { host: 'dns-0', port: 1 } }),
   ] as const;
   await advanceTime(10);
-  return { api, servers, exitCallbacks, silent, peersOfDns0 };
+  return { api, servers, exitCallbacks, unresponsiveServers, peersOfDns0 };
 }
 
 t.test('DNS servers create their Service and add themselves to it', async (t) => {
-  const { api, servers } = await startBoth();
+  const { api, servers } = await startTwoServers();
   t.match(api.service, { metadata: { name: 'kube-dns' }, spec: { clusterIP: '10.96.0.10' } });
   t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);
   await servers[0].stop();
@@ -124,7 +124,7 @@ t.test('DNS servers create their Service and add themselves to it', async (t) =>
 });
 
 t.test('a running server that is wrongly reported as exited ends up ready again', async (t) => {
-  const { api, exitCallbacks } = await startBoth();
+  const { api, exitCallbacks } = await startTwoServers();
   const originalSlice = api.slicesByName.get('kube-dns-dns-1');
   exitCallbacks.get('dns-0')?.();
   await advanceTime(0);
@@ -137,21 +137,21 @@ t.test('a running server that is wrongly reported as exited ends up ready again'
 });
 
 t.test('an unresponsive server is removed, but is not removed again after it adds itself back', async (t) => {
-  const { api, servers, silent } = await startBoth();
-  const written: unknown[] = [];
-  api.slices.addHandlers({ changed: ({ endpoints }) => written.push(endpoints?.[0]?.conditions?.ready) });
-  silent.add('dns-1');
+  const { api, servers, unresponsiveServers } = await startTwoServers();
+  const readinessWrites: unknown[] = [];
+  api.slices.addHandlers({ changed: ({ endpoints }) => readinessWrites.push(endpoints?.[0]?.conditions?.ready) });
+  unresponsiveServers.add('dns-1');
   await advanceTime(60_000);
   t.strictSame(api.readyServers(), ['dns-0', 'dns-1']);
-  t.strictSame(written, [false, true], 'dns-1 was removed, and added itself again');
+  t.strictSame(readinessWrites, [false, true], 'dns-1 was removed, and added itself again');
 
-  silent.clear();
+  unresponsiveServers.clear();
   await advanceTime(2_000);
   // The machine of dns-1 fails: the server is gone, and its slice stays ready.
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
   if (slice !== undefined) api.writeSlice(slice);
-  silent.add('dns-1');
+  unresponsiveServers.add('dns-1');
   await advanceTime(3_000);
   t.strictSame(api.readyServers(), ['dns-0', 'dns-1'], 'a short outage is tolerated');
   await advanceTime(4_000);
@@ -159,7 +159,7 @@ t.test('an unresponsive server is removed, but is not removed again after it add
 });
 
 t.test('a removed peer is taken out of the endpoints, and a new peer is watched', async (t) => {
-  const { api, servers, exitCallbacks, peersOfDns0 } = await startBoth();
+  const { api, servers, exitCallbacks, peersOfDns0 } = await startTwoServers();
   const slice = api.slicesByName.get('kube-dns-dns-1');
   await servers[1].stop();
   if (slice !== undefined) api.writeSlice(slice);
@@ -173,12 +173,12 @@ t.test('a removed peer is taken out of the endpoints, and a new peer is watched'
 t.test('publishing continues after one attempt to create the Service fails', async (t) => {
   const api = new FakeApi();
   api.nextError = statusErrors.serviceUnavailable('no leader');
-  await startBoth(api);
+  await startTwoServers(api);
   t.equal(api.service?.metadata.name, 'kube-dns', 'the second server has created the Service');
-  const taken = new FakeApi();
-  taken.nextError = statusErrors.invalid(serviceKind, 'kube-dns', [
+  const conflictingApi = new FakeApi();
+  conflictingApi.nextError = statusErrors.invalid(serviceKind, 'kube-dns', [
     fieldErrors.invalid('spec.clusterIPs', '', 'taken'),
   ]);
-  await startBoth(taken);
-  t.strictSame(taken.readyServers(), ['dns-0', 'dns-1'], 'the servers keep running');
+  await startTwoServers(conflictingApi);
+  t.strictSame(conflictingApi.readyServers(), ['dns-0', 'dns-1'], 'the servers keep running');
 });

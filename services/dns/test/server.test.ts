@@ -12,7 +12,7 @@ import { listenForQueries } from '../src/server/listener.adapter.js';
 import { Responder } from '../src/server/responder.js';
 import { FrameDecoder, encodeFrame } from '../src/wire/frames.js';
 import type { ClusterObjects } from '../src/zone/objects.js';
-import { createClusterObjects, service, shop, slice } from './cluster.js';
+import { createClusterObjects, service, shopCluster, slice } from './cluster.js';
 import { startUpstream } from './upstream.js';
 
 fc.configureGlobal({ seed: 1 });
@@ -20,9 +20,9 @@ fc.configureGlobal({ seed: 1 });
 const world = createRealWorld({ host: 'dns-test' });
 const manyEndpoints = Array.from({ length: 100 }, (_, index) => ({ addresses: [`10.244.3.${index}`] }));
 const cluster = {
-  ...shop,
-  services: [...shop.services, service('many', { clusterIP: 'None' })],
-  slices: [...shop.slices, slice('many', manyEndpoints, [])],
+  ...shopCluster,
+  services: [...shopCluster.services, service('many', { clusterIP: 'None' })],
+  slices: [...shopCluster.slices, slice('many', manyEndpoints, [])],
 };
 
 interface Test {
@@ -31,13 +31,13 @@ interface Test {
 
 async function startServer(
   t: Test,
-  servers: readonly Address[] = [],
+  upstreams: readonly Address[] = [],
   objects: () => ClusterObjects | undefined = () => createClusterObjects(cluster),
   faults: readonly DnsFault[] = [],
 ) {
   const telemetry = silentTelemetry(world, 'dns', 'dns-0');
   const exchange = new NetworkExchange(world, {});
-  const forwarder = new Forwarder({ clock: world.clock, exchange, servers: async () => servers });
+  const forwarder = new Forwarder({ clock: world.clock, exchange, getServers: async () => upstreams });
   const responder = new Responder({
     name: 'dns-0',
     zone: 'cluster.local',
@@ -144,9 +144,9 @@ t.test('zone transfers are refused, and the DNSSEC OK flag is echoed', async (t)
   for (const type of ['AXFR', 'IXFR'] as const)
     t.match(await queryTcp(address, [encodeQuery('ZONE', type)]), [{ rcode: 'REFUSED' }]);
   // Append an OPT record with the DO (DNSSEC OK) flag, and set the count of additional records to 1.
-  const signed = Buffer.concat([encodeQuery('web.shop.svc.ZONE'), Buffer.from('00002904d0000080000000', 'hex')]);
-  signed.writeUInt16BE(1, 10);
-  t.match(await queryUdp(address, signed), { additionals: [{ flag_do: true }] });
+  const dnssecQuery = Buffer.concat([encodeQuery('web.shop.svc.ZONE'), Buffer.from('00002904d0000080000000', 'hex')]);
+  dnssecQuery.writeUInt16BE(1, 10);
+  t.match(await queryUdp(address, dnssecQuery), { additionals: [{ flag_do: true }] });
 });
 
 t.test('external names are forwarded and cached, and cluster names are never forwarded', async (t) => {
@@ -163,7 +163,7 @@ t.test('external names are forwarded and cached, and cluster names are never for
 });
 
 t.test('forwarding handles upstream servers that send forged, refused or damaged responses', async (t) => {
-  const forgingUpstream = await startUpstream(t, { 'example.com': '192.0.2.7' }, { wrongFirst: true });
+  const forgingUpstream = await startUpstream(t, { 'example.com': '192.0.2.7' }, { sendForgedFirst: true });
   const { address } = await startServer(t, [forgingUpstream.address]);
   t.strictSame(answerDataOf(await queryUdp(address, encodeQuery('example.com'))), ['192.0.2.7'], 'a wrong id is ignored');
   const refusingUpstream = await startUpstream(t, {}, { rcode: 5 });
@@ -173,10 +173,10 @@ t.test('forwarding handles upstream servers that send forged, refused or damaged
     ['192.0.2.7'],
     'the next upstream server is asked',
   );
-  const withoutFallback = await startServer(t, [refusingUpstream.address]);
-  t.match(await queryUdp(withoutFallback.address, encodeQuery('example.com')), { rcode: 'SERVFAIL' });
+  const serverWithoutFallback = await startServer(t, [refusingUpstream.address]);
+  t.match(await queryUdp(serverWithoutFallback.address, encodeQuery('example.com')), { rcode: 'SERVFAIL' });
   t.match(await queryUdp((await startServer(t)).address, encodeQuery('example.com')), { rcode: 'SERVFAIL' }, 'no server');
-  const aliasResponse = await queryUdp(withoutFallback.address, encodeQuery('out.shop.svc.ZONE'));
+  const aliasResponse = await queryUdp(serverWithoutFallback.address, encodeQuery('out.shop.svc.ZONE'));
   t.match(aliasResponse, { rcode: 'NOERROR', answers: [{ type: 'CNAME', data: 'db.example.com' }] });
   const damagedUpstream = await startUpstream(t, { 'db.example.com': '192.0.2.8' }, { sendDamagedRecords: true });
   const { address: serverAddress } = await startServer(t, [damagedUpstream.address]);
@@ -198,9 +198,9 @@ t.test('DNS faults affect only the selected names', async (t) => {
   const startWithFault = (fault: DnsFault) =>
     startServer(t, [], () => createClusterObjects(cluster), [{ ...fault, names: ['web'] }]);
   const message = encodeQuery('web.shop.svc.ZONE');
-  const wrong = await startWithFault({ answer: 'wrong' });
-  t.strictSame(answerDataOf(await queryUdp(wrong.address, message)), ['127.255.255.254']);
-  t.strictSame(answerDataOf(await queryUdp(wrong.address, encodeQuery('dual.shop.svc.ZONE'))), ['10.96.0.22']);
+  const wrongAnswerServer = await startWithFault({ answer: 'wrong' });
+  t.strictSame(answerDataOf(await queryUdp(wrongAnswerServer.address, message)), ['127.255.255.254']);
+  t.strictSame(answerDataOf(await queryUdp(wrongAnswerServer.address, encodeQuery('dual.shop.svc.ZONE'))), ['10.96.0.22']);
   t.match(await queryUdp((await startWithFault({ answer: 'NXDOMAIN' })).address, message), {
     rcode: 'NXDOMAIN',
   });
@@ -212,13 +212,13 @@ t.test('DNS faults affect only the selected names', async (t) => {
     '10.96.0.20',
   ]);
   t.ok(world.clock.monotonicMs() - startedAtMs >= 99);
-  const unresponsive = await startWithFault({ answer: 'none' });
+  const silentServer = await startWithFault({ answer: 'none' });
   const raceResult = await Promise.race([
-    queryUdp(unresponsive.address, message),
+    queryUdp(silentServer.address, message),
     world.timers.sleep(100).then(() => 'none'),
   ]);
   t.equal(raceResult, 'none');
-  t.match(unresponsive.telemetry.messages.recent(), [
+  t.match(silentServer.telemetry.messages.recent(), [
     { key: 'web.shop.svc.cluster.local no answer', bytes: 0 },
   ]);
 });
@@ -270,11 +270,11 @@ t.test('packets that are not queries do not affect other clients', async (t) => 
   const socket = createSocket('udp4');
   for (const bytes of [0, 1, 12, 600, 9_000])
     socket.send(Buffer.from(world.random.bytes(bytes)), address.port, address.host);
-  const stuck = connect({ ...address });
-  stuck.on('error', () => {});
+  const oversizedClient = connect({ ...address });
+  oversizedClient.on('error', () => {});
   // Announce a 65,535-byte query, which makes the server close the connection.
-  stuck.write(Buffer.from([0xff, 0xff, 1]));
-  await new Promise((resolve) => stuck.once('close', resolve));
+  oversizedClient.write(Buffer.from([0xff, 0xff, 1]));
+  await new Promise((resolve) => oversizedClient.once('close', resolve));
   socket.close();
   t.strictSame(answerDataOf(await queryUdp(address, encodeQuery('web.shop.svc.ZONE'))), ['10.96.0.20']);
 });

@@ -12,7 +12,7 @@ interface Test {
 
 interface UpstreamFaults {
   /** Sends a forged response, with a wrong id and address, before the real response. */
-  readonly wrongFirst?: boolean;
+  readonly sendForgedFirst?: boolean;
   /** Responds to every query with this status. */
   readonly rcode?: number;
   /** Responds with SSHFP records that are too short. */
@@ -30,7 +30,7 @@ const recordBytes = 14;
 export async function startUpstream(
   t: Test,
   addressesByName: Readonly<Record<string, string>>,
-  { wrongFirst = false, rcode, sendDamagedRecords = false }: UpstreamFaults = {},
+  { sendForgedFirst = false, rcode, sendDamagedRecords = false }: UpstreamFaults = {},
 ): Promise<{ readonly address: Address; readonly queries: readonly string[] }> {
   const queries: string[] = [];
   const buildResponse = (message: Buffer, forgery: { id?: number; address?: string } = {}): Buffer => {
@@ -54,7 +54,7 @@ export async function startUpstream(
   const { udp, tcp, port } = await listenOnUdpAndTcp();
   udp.on('message', (message, { port, address }) => {
     recordQuery(message);
-    if (wrongFirst) udp.send(buildResponse(message, { id: 1, address: '192.0.2.66' }), port, address);
+    if (sendForgedFirst) udp.send(buildResponse(message, { id: 1, address: '192.0.2.66' }), port, address);
     udp.send(buildResponse(message), port, address);
   });
   tcp.on('connection', (socket) => {

@@ -82,7 +82,7 @@ async function dumpState({ store, lessor, auth, alarms }: StoreState) {
     hash: await store.hashKv(0),
     compacted: store.compactRevision,
     leases: lessor.ids().map((id) => [lessor.get(id), lessor.keys(id).map(text)]),
-    users: auth.users().map((name) => ({ ...auth.user(name), passwordRevision: 0 })),
+    users: auth.userNames().map((name) => ({ ...auth.getUser(name), passwordRevision: 0 })),
     roles: auth.roleNames().map((name) => auth.getRole(name)),
     auth: [auth.enabled, auth.revision],
     alarms: alarms.list(),
@@ -103,10 +103,10 @@ const stepArbitrary: fc.Arbitrary<Step> = fc.oneof(
   {
     weight: 12,
     arbitrary: fc.tuple(keyArbitrary, valueArbitrary, fc.constantFrom(0n, 1n, 2n ** 62n + 1n), fc.boolean()).map(
-      ([key, value, lease, traced]): Step =>
+      ([key, value, lease, isTraced]): Step =>
         (state) => {
           const leaseId = state.lessor.exists(lease) ? lease : 0n;
-          const trace = traced ? '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01' : undefined;
+          const trace = isTraced ? '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01' : undefined;
           commitTxn(state, [put(toLatin1(key), toLatin1(value), leaseId)], trace);
         },
     ),
@@ -183,7 +183,7 @@ t.test('a snapshot restores every revision, history, leases, users and alarms', 
 t.test('writes and compactions do not affect a snapshot that is being read', async (t) => {
   const state = newState();
   for (let i = 0; i < 3_000; i += 1) commitTxn(state, [put(`k${i % 500}`, `${i}`.repeat(40))]);
-  const whole = await concatChunks((await saveState(state, nextTurn)).chunks);
+  const fullSnapshot = await concatChunks((await saveState(state, nextTurn)).chunks);
   const { chunks } = await saveState(state, nextTurn);
   const firstChunk = Buffer.from((await chunks.next()).value ?? new Uint8Array(0));
   state.store.compact(state.store.revision);
@@ -193,7 +193,7 @@ t.test('writes and compactions do not affect a snapshot that is being read', asy
   const { versions } = state.store.counts;
   t.equal(versions, 3_001, 'nothing is freed while the snapshot is read');
   const remainingBytes = await concatChunks(chunks);
-  t.ok(Buffer.concat([firstChunk, remainingBytes]).equals(whole));
+  t.ok(Buffer.concat([firstChunk, remainingBytes]).equals(fullSnapshot));
   await compaction;
   t.equal(state.store.counts.versions, 501);
 });
@@ -201,15 +201,15 @@ t.test('writes and compactions do not affect a snapshot that is being read', asy
 t.test('an abandoned snapshot does not block compaction, whether or not reading has started', async (t) => {
   const state = newState();
   for (let i = 0; i < 2_000; i += 1) commitTxn(state, [put('k', 'v'.repeat(400))]);
-  const [started, unstarted] = [await saveState(state, nextTurn), await saveState(state, nextTurn)];
-  await started.chunks.next();
+  const [startedSnapshot, unreadSnapshot] = [await saveState(state, nextTurn), await saveState(state, nextTurn)];
+  await startedSnapshot.chunks.next();
   state.store.compact(state.store.revision);
   commitTxn(state, []);
-  await started.chunks.return?.();
-  await unstarted.chunks.return?.();
+  await startedSnapshot.chunks.return?.();
+  await unreadSnapshot.chunks.return?.();
   await state.store.waitForCompaction();
   t.equal(state.store.counts.versions, 1);
-  t.strictSame(await unstarted.chunks.next(), { done: true, value: undefined });
+  t.strictSame(await unreadSnapshot.chunks.next(), { done: true, value: undefined });
 });
 
 t.test('replacing the state aborts all reads of the old state', async (t) => {
@@ -226,10 +226,10 @@ t.test('incomplete or corrupted snapshot data is rejected', async (t) => {
   const state = newState();
   commitTxn(state, [put('a', '1')]);
   const database = await concatChunks((await saveState(state, nextTurn)).chunks);
-  const whole = appendHash(database);
+  const fullSnapshot = appendHash(database);
   await t.rejects(loadState(readOnlyFile(database), loadOptions), /no hash at its end/);
-  await t.rejects(loadState(readOnlyFile(whole.subarray(0, whole.byteLength - 512)), loadOptions), /is damaged/);
-  const corruptSnapshot = Buffer.from(whole);
+  await t.rejects(loadState(readOnlyFile(fullSnapshot.subarray(0, fullSnapshot.byteLength - 512)), loadOptions), /is damaged/);
+  const corruptSnapshot = Buffer.from(fullSnapshot);
   corruptSnapshot.writeUInt8(corruptSnapshot.readUInt8(9_000) ^ 1, 9_000);
   await t.rejects(loadState(readOnlyFile(corruptSnapshot), loadOptions), /is damaged/);
   const loadResult = await loadState(readOnlyFile(database), { ...loadOptions, skipHashCheck: true });
@@ -242,10 +242,10 @@ t.test('a restore invalidates earlier tokens, and reports passwords that etcd ha
   state.auth.apply({ type: 'userAdd', user: 'root', passwordHash: '$2a$10$abcdefghijklmnopqrstuv' });
   state.auth.apply({ type: 'userGrantRole', user: 'root', role: 'root' });
   state.auth.apply({ type: 'enable', tokenKey: Buffer.alloc(32, 1) });
-  const saved = readOnlyFile(appendHash(await concatChunks((await saveState(state, nextTurn)).chunks)));
-  const loadResult = await loadState(saved, loadOptions);
-  const secondLoad = await loadState(saved, loadOptions);
-  const otherClusterLoad = await loadState(saved, { ...loadOptions, clusterId: '2'.padStart(16, '0') });
+  const snapshotFile = readOnlyFile(appendHash(await concatChunks((await saveState(state, nextTurn)).chunks)));
+  const loadResult = await loadState(snapshotFile, loadOptions);
+  const secondLoad = await loadState(snapshotFile, loadOptions);
+  const otherClusterLoad = await loadState(snapshotFile, { ...loadOptions, clusterId: '2'.padStart(16, '0') });
   t.strictSame(loadResult.usersNeedingPassword, ['root']);
   t.equal(loadResult.state.auth.enabled, true);
   t.strictSame(loadResult.state.auth.tokenKey, secondLoad.state.auth.tokenKey, 'each member has the same key');

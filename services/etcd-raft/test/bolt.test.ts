@@ -129,8 +129,8 @@ t.test('random buckets survive a round trip', async (t) => {
   const bucketNames = fc.uniqueArray(fc.stringMatching(/^[a-z]{1,8}$/), { maxLength: 5 });
   await fc.assert(
     fc.asyncProperty(bucketNames, fc.array(entries, { minLength: 5, maxLength: 5 }), async (bucketNames, contents) => {
-      const sorted = bucketNames.sort();
-      const content = Object.fromEntries(sorted.map((name, index) => [name, contents[index] ?? []]));
+      const sortedNames = bucketNames.sort();
+      const content = Object.fromEntries(sortedNames.map((name, index) => [name, contents[index] ?? []]));
       t.strictSame(await roundTrip(content), content);
     }),
     { numRuns: 60 },

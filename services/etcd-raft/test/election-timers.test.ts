@@ -29,7 +29,7 @@ async function measureFailoverMs(cluster: EtcdCluster, leader: string): Promise<
   return cluster.simulation.nowMs - killedAtMs;
 }
 
-function statusReader(cluster: EtcdCluster, name: string): () => Promise<RaftMemberStatus> {
+function createStatusReader(cluster: EtcdCluster, name: string): () => Promise<RaftMemberStatus> {
   const world = cluster.simulation.world('reader');
   const identity = { commonName: 'reader', organizations: [operatorsGroup] };
   const client = dialWire(
@@ -46,23 +46,23 @@ function statusReader(cluster: EtcdCluster, name: string): () => Promise<RaftMem
 
 t.test('by default, a killed leader is replaced before an election timeout is over', async (t) => {
   for (const seed of [1, 2, 3]) {
-    const tookMs = await withCluster({ seed }, measureFailoverMs);
-    t.ok(tookMs < electionTimeoutMs / 2, `${tookMs} ms`);
+    const durationMs = await withCluster({ seed }, measureFailoverMs);
+    t.ok(durationMs < electionTimeoutMs / 2, `${durationMs} ms`);
   }
 });
 
 t.test('without elections on disconnect, a killed leader is noticed after the timeout', async (t) => {
   for (const seed of [1, 2, 3]) {
-    const tookMs = await withCluster({ seed, electOnDisconnect: false }, measureFailoverMs);
+    const durationMs = await withCluster({ seed, electOnDisconnect: false }, measureFailoverMs);
     // The election timers started at the last heartbeat, up to one heartbeat interval before the crash.
-    t.ok(tookMs >= electionTimeoutMs - heartbeatIntervalMs && tookMs < 3 * electionTimeoutMs, `${tookMs} ms`);
+    t.ok(durationMs >= electionTimeoutMs - heartbeatIntervalMs && durationMs < 3 * electionTimeoutMs, `${durationMs} ms`);
   }
 });
 
 t.test("heartbeats reset a follower's reported election timer, and a leader reports no timer", async (t) => {
   await withCluster({}, async (cluster, leader) => {
-    t.equal((await statusReader(cluster, leader)()).electionTimer, undefined);
-    const readStatus = statusReader(cluster, memberNames.find((name) => name !== leader) ?? '');
+    t.equal((await createStatusReader(cluster, leader)()).electionTimer, undefined);
+    const readStatus = createStatusReader(cluster, memberNames.find((name) => name !== leader) ?? '');
     const elapsedSamplesMs: number[] = [];
     for (let sample = 0; sample < 30; sample += 1) {
       const { timeoutMs = 0, leftMs = 0 } = (await readStatus()).electionTimer ?? {};
@@ -79,7 +79,7 @@ t.test(
   'an election starts when the earliest reported timer expires, and the status lists the new term',
   async (t) => {
     await withCluster({ electOnDisconnect: false }, async (cluster, leader) => {
-      const readers = memberNames.filter((name) => name !== leader).map((name) => statusReader(cluster, name));
+      const readers = memberNames.filter((name) => name !== leader).map((name) => createStatusReader(cluster, name));
       const readAll = () => Promise.all(readers.map((readStatus) => readStatus()));
       await readAll();
       cluster.crash(leader);
@@ -91,7 +91,7 @@ t.test(
       t.ok((await readAll()).some((member) => member.leader !== leader));
       await cluster.waitUntil(() => cluster.leaderName() !== undefined);
       await cluster.leader().txn(txnOf(put('key', 'value')), caller());
-      const { terms = [], term } = await statusReader(cluster, cluster.leaderName() ?? '')();
+      const { terms = [], term } = await createStatusReader(cluster, cluster.leaderName() ?? '')();
       t.strictSame(terms.at(-1), { index: Math.max(...initialStatuses.map(({ lastIndex }) => lastIndex)) + 1, term });
       t.equal(terms.at(-2)?.term, initialStatuses[0]?.term);
     });

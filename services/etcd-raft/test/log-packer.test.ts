@@ -71,8 +71,8 @@ t.test('a compressed log returns the same results as an uncompressed log', async
     compressedLog.compress(bounds, (parts) => new PackedBytes(Buffer.concat(parts)));
     if (compressedLog.compressedIndex >= compressedLog.firstIndex) compressedSteps += 1;
     const resultsOf = (log: RaftLog) => {
-      const sent = Buffer.concat(toEncodedRuns(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })));
-      return JSON.stringify([log, log.bytes, log.bytesSinceCompaction, log.compactionIndexFor(bytesMax), sent]);
+      const encodedEntries = Buffer.concat(toEncodedRuns(log.slice(log.firstIndex, { bytesMax, entriesMax: 8 })));
+      return JSON.stringify([log, log.bytes, log.bytesSinceCompaction, log.compactionIndexFor(bytesMax), encodedEntries]);
     };
     t.equal(resultsOf(compressedLog), resultsOf(plainLog));
   }

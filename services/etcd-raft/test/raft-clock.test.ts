@@ -10,27 +10,27 @@ const tickMs = 100;
 const heartbeat = { type: 'heartbeat', from: 'a', to: 'b', term: 1, commit: 1, round: 1 } as const;
 
 /** Drives a Raft member with a RaftClock in simulated time. The clock's timers fire late by `lateMs`. */
-function withClock(raft: Raft, lateMs = 0) {
+function startClock(raft: Raft, lateMs = 0) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('host');
-  let wakes = 0;
+  let wakeCount = 0;
   const setTimeout = (callback: () => void, delayMs: number) =>
     world.timers.setTimeout(callback, delayMs + lateMs);
   const timers = { ...world.timers, setTimeout };
   const clock = new RaftClock({ clock: world.clock, timers }, raft, { tickMs, electionTimeoutMs }, () => {
-    wakes += 1;
-    clock.sleep(Number.POSITIVE_INFINITY);
+    wakeCount += 1;
+    clock.scheduleWake(Number.POSITIVE_INFINITY);
   });
-  clock.sleep(Number.POSITIVE_INFINITY);
+  clock.scheduleWake(Number.POSITIVE_INFINITY);
   return {
     simulation,
     world,
-    wakes: () => wakes,
+    wakeCount: () => wakeCount,
     advanceTime: (ms: number) => simulation.run({ untilMs: simulation.nowMs + ms }),
     receiveHeartbeat: () => {
       clock.catchUp();
       raft.step(heartbeat);
-      clock.sleep(Number.POSITIVE_INFINITY);
+      clock.scheduleWake(Number.POSITIVE_INFINITY);
     },
   };
 }
@@ -45,18 +45,18 @@ function createFollower(): Raft {
 
 t.test('a follower that hears from its leader rarely wakes up for timers', async (t) => {
   const raft = createFollower();
-  const fixture = withClock(raft);
+  const fixture = startClock(raft);
   for (let beat = 0; beat < 40; beat += 1) {
     await fixture.advanceTime(250);
     fixture.receiveHeartbeat();
   }
   t.equal(raft.role, 'follower');
-  t.ok(fixture.wakes() <= 12, `${fixture.wakes()} wake-ups in 10 s`);
+  t.ok(fixture.wakeCount() <= 12, `${fixture.wakeCount()} wake-ups in 10 s`);
 });
 
 t.test('a follower gives up on an unresponsive leader within two election timeouts', async (t) => {
   const raft = createFollower();
-  const fixture = withClock(raft);
+  const fixture = startClock(raft);
   await fixture.advanceTime(electionTimeoutMs - tickMs);
   t.equal(raft.role, 'follower');
   await fixture.advanceTime(electionTimeoutMs + tickMs);
@@ -65,7 +65,7 @@ t.test('a follower gives up on an unresponsive leader within two election timeou
 
 t.test('a member that wakes up late waits longer for its leader, but not forever', async (t) => {
   const raft = createFollower();
-  const fixture = withClock(raft, 400);
+  const fixture = startClock(raft, 400);
   await fixture.advanceTime(2 * electionTimeoutMs);
   t.equal(raft.role, 'follower', 'the delayed member has extended its election timeout');
   await fixture.advanceTime(4 * electionTimeoutMs);
@@ -74,7 +74,7 @@ t.test('a member that wakes up late waits longer for its leader, but not forever
 
 t.test('a resumed member reads waiting messages before it considers its leader unresponsive', async (t) => {
   const raft = createFollower();
-  const fixture = withClock(raft);
+  const fixture = startClock(raft);
   fixture.simulation.pause('host');
   // The message arrives while the host is stopped, after the election would have been due.
   fixture.world.timers.setTimeout(fixture.receiveHeartbeat, 10 * electionTimeoutMs);

@@ -57,7 +57,7 @@ t.test('a snapshot shows its term, index and size, and none of its bytes', async
     finish: async () => {},
     abort: async () => {},
   };
-  const serving = serveWire(createContext('b'), {
+  const serverPromise = serveWire(createContext('b'), {
     address,
     tls,
     services: [raftService({ message: () => {}, snapshot: async () => sink })],
@@ -65,11 +65,11 @@ t.test('a snapshot shows its term, index and size, and none of its bytes', async
   const transport = createRaftTransport(createContext('a'), { id: 'a', tls });
   transport.setPeers(new Map([['b', { name: 'b', address }]]));
   const body = { term: 2, index: 9, bytes: secret.length };
-  const sending = transport.sendSnapshot('b', { from: 'a', checksum: 1, ...body }, async function* () {
+  const transfer = transport.sendSnapshot('b', { from: 'a', checksum: 1, ...body }, async function* () {
     yield secret;
   });
   await simulation.run({ untilMs: 1_000 });
-  await Promise.all([serving, sending]);
+  await Promise.all([serverPromise, transfer]);
   t.strictSame(Buffer.concat(receivedChunks), secret);
   t.strictSame(
     contents.filter((content) => content !== undefined),

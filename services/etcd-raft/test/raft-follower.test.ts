@@ -4,11 +4,11 @@ import t from 'tap';
 import type { MessageBody } from '../src/raft/core.js';
 import type { Raft } from '../src/raft/raft.js';
 import type { Entry, RaftConfig } from '../src/raft/types.js';
-import { entriesWithTerms, makeEntry, createMember, memberIds, receive, sentBy, tick, votersOf } from './raft-group.js';
+import { entriesWithTerms, makeEntry, createMember, memberIds, receive, takeSentMessages, tick, configWithVoters } from './raft-group.js';
 
 const heartbeat = { type: 'heartbeat', commit: 0, round: 1 } as const;
 const preVote = { type: 'preVote', lastIndex: 3, lastTerm: 2 } as const;
-const vote = { ...preVote, type: 'requestVote', transfer: false } as const;
+const voteRequest = { ...preVote, type: 'requestVote', transfer: false } as const;
 const appendMessage = (prevIndex: number, prevTerm: number, entries: Entry[] = [], commit = 0) =>
   ({ type: 'appendEntries', prevIndex, prevTerm, entries, commit }) as const;
 
@@ -47,7 +47,7 @@ t.test('votes and pre-votes compare the last term first, then the length (5.4.1)
     [1, 3, 'granted'],
   ] as const) {
     const request = { lastIndex, lastTerm, term: 4 };
-    t.strictSame(receive(restartMember(), 'c', { ...vote, ...request }), [
+    t.strictSame(receive(restartMember(), 'c', { ...voteRequest, ...request }), [
       `b -> c requestVoteReply term=4 ${response}`,
     ]);
     const term = response === 'granted' ? 4 : 2;
@@ -83,14 +83,14 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
   [
     'no vote is granted in a term that has a leader',
     createFollower,
-    vote,
+    voteRequest,
     'follower 2 a',
     'requestVoteReply term=2 refused',
   ],
-  ['a candidate has voted for itself', createCandidate, vote, 'candidate 3', 'requestVoteReply term=3 refused'],
+  ['a candidate has voted for itself', createCandidate, voteRequest, 'candidate 3', 'requestVoteReply term=3 refused'],
   ['a candidate follows the winner', createCandidate, heartbeat, 'follower 3 c', 'heartbeatReply term=3 round=1'],
-  ['an old request for votes is ignored', restartMember, { ...vote, term: 1 }, 'follower 2'],
-  ['a follower stays with a live leader', createFollower, { ...vote, term: 3 }, 'follower 2 a'],
+  ['an old request for votes is ignored', restartMember, { ...voteRequest, term: 1 }, 'follower 2'],
+  ['a follower stays with a live leader', createFollower, { ...voteRequest, term: 3 }, 'follower 2 a'],
   ['a commit names the leader', restartMember, { type: 'commit', commit: 1 }, 'follower 2 c'],
   ['a pre-vote does not count as a vote', createCandidate, { type: 'preVoteReply', granted: true }, 'candidate 3'],
   [
@@ -130,11 +130,11 @@ for (const [title, setUp, message, state, reply] of cases)
 t.test('only a granted vote is stored and restarts the election timer (figure 2)', async (t) => {
   const raft = restartMember({ electsEarly: false });
   tick(raft, 5);
-  receive(raft, 'a', { ...vote, lastIndex: 2 });
+  receive(raft, 'a', { ...voteRequest, lastIndex: 2 });
   t.strictSame([raft.hardState.votedFor, raft.ticksUntilDue], [undefined, 10]);
-  raft.step({ from: 'c', to: 'b', term: 2, ...vote });
+  raft.step({ from: 'c', to: 'b', term: 2, ...voteRequest });
   t.strictSame([raft.takeReady(true).hardState?.votedFor, raft.ticksUntilDue], ['c', 15]);
-  t.match(receive(raft, 'c', vote), [/granted/], 'a repeated request gets the same response');
+  t.match(receive(raft, 'c', voteRequest), [/granted/], 'a repeated request gets the same response');
   tick(raft, 15);
   receive(raft, 'c', heartbeat);
   t.equal(raft.hardState.votedFor, 'c', 'the vote survives role changes');
@@ -145,32 +145,32 @@ t.test('a member grants no vote for one election timeout after possible contact 
     tick(raft, 9);
     t.strictSame(receive(raft, 'c', { ...preVote, term: 3 }), []);
     tick(raft, 1);
-    t.match(receive(raft, 'c', { ...vote, term: 3 }), [/granted/]);
-    t.match(receive(raft, 'a', { ...vote, term: 4 }), [/granted/]);
+    t.match(receive(raft, 'c', { ...voteRequest, term: 3 }), [/granted/]);
+    t.match(receive(raft, 'a', { ...voteRequest, term: 4 }), [/granted/]);
   }
 });
 
 t.test('elections are repeated early, unless leases or the configuration forbid it', async (t) => {
-  const timeoutsOf = (raft: Raft) =>
+  const measureTwoTimeouts = (raft: Raft) =>
     [1, 2].map(() => {
       const ticks = raft.ticksUntilDue;
       t.strictSame([tick(raft, ticks - 1).length, tick(raft, 1).length], [0, 2]);
       return ticks;
     });
-  t.strictSame(timeoutsOf(restartMember()), [2, 2]);
-  t.strictSame(timeoutsOf(createFollower()), [15, 5]);
-  t.strictSame(timeoutsOf(createFollower({ leaseMs: 900 })), [15, 15]);
-  t.strictSame(timeoutsOf(restartMember({ electsEarly: false })), [15, 15]);
+  t.strictSame(measureTwoTimeouts(restartMember()), [2, 2]);
+  t.strictSame(measureTwoTimeouts(createFollower()), [15, 5]);
+  t.strictSame(measureTwoTimeouts(createFollower({ leaseMs: 900 })), [15, 15]);
+  t.strictSame(measureTwoTimeouts(restartMember({ electsEarly: false })), [15, 15]);
   const voter = restartMember();
-  receive(voter, 'c', { ...vote, term: 3 });
-  t.strictSame(timeoutsOf(voter), [5, 5], 'the timeout is longer after a vote, to allow for disk writes');
+  receive(voter, 'c', { ...voteRequest, term: 3 });
+  t.strictSame(measureTwoTimeouts(voter), [5, 5], 'the timeout is longer after a vote, to allow for disk writes');
   receive(voter, 'c', heartbeat);
   voter.setTicks({ electionTicks: 20, heartbeatTicks: 1 });
-  voter.unreachable('a');
+  voter.reportUnreachable('a');
   t.equal(voter.ticksUntilDue, 30, 'an unreachable follower does not shorten the timeout');
-  voter.unreachable('c');
+  voter.reportUnreachable('c');
   t.strictSame(
-    timeoutsOf(voter),
+    measureTwoTimeouts(voter),
     [5, 3],
     'if the leader is unreachable, b campaigns early, but after member a',
   );
@@ -202,10 +202,10 @@ t.test(
 t.test('an entry that is replaced during its write is written again before it is applied', async (t) => {
   const raft = createFollower();
   raft.step({ from: 'a', to: 'b', term: 2, ...appendMessage(3, 2, [makeEntry(4, 2, 'old')]) });
-  const writing = raft.takeReady(true);
+  const pendingWrite = raft.takeReady(true);
   raft.step({ from: 'c', to: 'b', term: 3, ...appendMessage(3, 2, [makeEntry(4, 3, 'new')], 4) });
   raft.step({ from: 'c', to: 'b', term: 3, ...heartbeat });
-  raft.persisted(writing);
+  raft.persisted(pendingWrite);
   const { messages, committed, entries } = raft.takeReady(false);
   t.strictSame(
     [messages, entries, committed.length],
@@ -218,15 +218,15 @@ t.test('an entry that is replaced during its write is written again before it is
 
 t.test('the commit index is written with entries, a term or a configuration, but not alone', async (t) => {
   const raft = createFollower();
-  const writtenAfter = (body: MessageBody, term = 2) => {
+  const commitWrittenAfter = (body: MessageBody, term = 2) => {
     raft.step({ ...body, from: 'a', to: 'b', term });
     return raft.takeReady(true).hardState?.commit;
   };
-  t.equal(writtenAfter({ type: 'commit', commit: 1 }), undefined);
-  t.equal(writtenAfter(appendMessage(0, 0)), undefined);
-  t.equal(writtenAfter(appendMessage(3, 2, [makeEntry(4, 2, '')])), 1);
-  t.equal(writtenAfter({ type: 'commit', commit: 2 }, 3), 2);
-  raft.applyConfiguration(votersOf('a', 'b'));
+  t.equal(commitWrittenAfter({ type: 'commit', commit: 1 }), undefined);
+  t.equal(commitWrittenAfter(appendMessage(0, 0)), undefined);
+  t.equal(commitWrittenAfter(appendMessage(3, 2, [makeEntry(4, 2, '')])), 1);
+  t.equal(commitWrittenAfter({ type: 'commit', commit: 2 }, 3), 2);
+  raft.applyConfiguration(configWithVoters('a', 'b'));
   t.equal(raft.takeReady(true).hardState?.commit, 2);
 });
 
@@ -240,12 +240,12 @@ t.test('while a snapshot is restored, a member neither writes, applies nor campa
   for (const message of [appendMessage(4, 2), { type: 'commit', commit: 3 }, { type: 'timeoutNow' }] as const)
     t.strictSame(receive(raft, 'c', message), []);
   t.strictSame([tick(raft, 15), raft.log.commit, raft.ticksUntilDue], [[], 1, 10]);
-  const configuration = votersOf(...memberIds, 'd');
+  const configuration = configWithVoters(...memberIds, 'd');
   raft.finishRestore({ index: 9, term: 3, configuration });
   t.strictSame([raft.hasReady(true), raft.configuration, raft.ticksUntilDue], [false, configuration, 1]);
   raft.onSnapshotOffer('c', 3);
   raft.acknowledgeSnapshot(9);
-  t.strictSame([sentBy(raft), raft.ticksUntilDue], [['b -> c appendReply term=3 match=9'], 15]);
+  t.strictSame([takeSentMessages(raft), raft.ticksUntilDue], [['b -> c appendReply term=3 match=9'], 15]);
 });
 
 t.test('a member without a leader refuses reads and transfers, and sends nothing', async (t) => {
@@ -255,5 +255,5 @@ t.test('a member without a leader refuses reads and transfers, and sends nothing
     [raft.readIndex(1), raft.transferLeadership('a'), raft.canCommitWithout('a')],
     [false, 'notLeader', false],
   );
-  t.strictSame(sentBy(raft), []);
+  t.strictSame(takeSentMessages(raft), []);
 });

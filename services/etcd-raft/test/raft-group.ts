@@ -18,7 +18,7 @@ export const makeEntry = (index: number, term: number, text: string): Entry => (
   data: bytes(text),
   headBytes: 0,
 });
-export const votersOf = (...voters: string[]): Configuration => ({
+export const configWithVoters = (...voters: string[]): Configuration => ({
   voters,
   votersOutgoing: [],
   learners: [],
@@ -51,7 +51,7 @@ export function createMember(id: string, options: MemberOptions = {}): Raft {
     {
       hardState: options.hardState ?? initialHardState,
       log,
-      configuration: options.configuration ?? votersOf(...memberIds),
+      configuration: options.configuration ?? configWithVoters(...memberIds),
     },
   );
 }
@@ -76,7 +76,7 @@ export function processReady(raft: Raft) {
 }
 
 /** Persists and applies everything immediately, and returns all messages. */
-export function settle(raft: Raft): RaftMessage[] {
+export function drainMessages(raft: Raft): RaftMessage[] {
   return processReady(raft).messages;
 }
 
@@ -86,7 +86,7 @@ export function deliverAll(
   isDelivered: (message: RaftMessage) => boolean = () => true,
 ): void {
   for (let round = 0; round < 200; round += 1) {
-    const messages = rafts.flatMap(settle).filter(isDelivered);
+    const messages = rafts.flatMap(drainMessages).filter(isDelivered);
     if (messages.length === 0) return;
     for (const message of messages) rafts.find((raft) => raft.id === message.to)?.step(message);
   }
@@ -122,8 +122,8 @@ export const memberById = (rafts: readonly Raft[], id: string): Raft => {
 export const proposeChange = (raft: Raft, ...changes: MembershipChange[]) =>
   raft.proposeChange(changes, bytes('why'));
 
-/** Like `settle`, but formats each message as text, such as `a -> b commit term=1 commit=3`. */
-export const sentBy = (raft: Raft): string[] => settle(raft).map(describeMessage);
+/** Like `drainMessages`, but formats each message as text, such as `a -> b commit term=1 commit=3`. */
+export const takeSentMessages = (raft: Raft): string[] => drainMessages(raft).map(describeMessage);
 
 /**
  * Delivers one message to a member, and returns the messages that the member sends. The message's term
@@ -131,13 +131,13 @@ export const sentBy = (raft: Raft): string[] => settle(raft).map(describeMessage
  */
 export function receive(raft: Raft, from: string, body: MessageBody): string[] {
   raft.step({ ...body, from, to: raft.id, term: body.term ?? raft.term });
-  return sentBy(raft);
+  return takeSentMessages(raft);
 }
 
 /** Ticks a member, and returns the messages that it sends. */
 export function tick(raft: Raft, times: number): string[] {
   for (let count = 0; count < times; count += 1) raft.tick();
-  return sentBy(raft);
+  return takeSentMessages(raft);
 }
 
 /** Entries from index 1 on, with these terms and two bytes each. */

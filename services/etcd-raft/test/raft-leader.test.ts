@@ -4,9 +4,9 @@ import t from 'tap';
 import type { Configuration, MembershipChange } from '../src/contract.js';
 import type { Raft } from '../src/raft/raft.js';
 import { type RaftConfig, raftLimits } from '../src/raft/types.js';
-import { bytes, proposeChange, createMember, processReady, receive, sentBy, tick, votersOf } from './raft-group.js';
+import { bytes, proposeChange, createMember, processReady, receive, takeSentMessages, tick, configWithVoters } from './raft-group.js';
 
-const withLearner = { ...votersOf('a', 'b', 'c'), learners: ['d'] };
+const learnerConfig = { ...configWithVoters('a', 'b', 'c'), learners: ['d'] };
 const acknowledge = (raft: Raft, from: string, matchIndex: number) =>
   receive(raft, from, { type: 'appendReply', ok: true, matchIndex });
 
@@ -15,7 +15,7 @@ const acknowledge = (raft: Raft, from: string, matchIndex: number) =>
  * acknowledged the leader's first entry.
  */
 function createLeader(responsiveIds = 'bcd', config: Partial<RaftConfig> = {}): Raft {
-  const raft = createMember('a', { config, configuration: withLearner });
+  const raft = createMember('a', { config, configuration: learnerConfig });
   receive(raft, 'b', { type: 'timeoutNow' });
   receive(raft, 'b', { type: 'requestVoteReply', granted: true });
   for (const from of responsiveIds) acknowledge(raft, from, 1);
@@ -24,7 +24,7 @@ function createLeader(responsiveIds = 'bcd', config: Partial<RaftConfig> = {}): 
 
 function propose(raft: Raft, count = 1): string[] {
   raft.append(Array.from({ length: count }, () => bytes('x')));
-  return sentBy(raft);
+  return takeSentMessages(raft);
 }
 
 t.test('proposals are refused while too much data is uncommitted', async (t) => {
@@ -86,9 +86,9 @@ t.test('leadership goes only to a voter with the whole log (dissertation, 3.10)'
   t.strictSame(acknowledge(raft, 'b', 3), ['a -> b commit term=1 commit=3']);
   t.strictSame(acknowledge(raft, 'b', 3), [], 'a commit index is sent once');
   t.strictSame(acknowledge(raft, 'c', 3), ['a -> c commit term=1 commit=3', 'a -> c timeoutNow term=1']);
-  raft.applyConfiguration(votersOf('a', 'b', 'c'));
+  raft.applyConfiguration(configWithVoters('a', 'b', 'c'));
   t.equal(raft.transferee, 'c');
-  raft.applyConfiguration(votersOf('a', 'b'));
+  raft.applyConfiguration(configWithVoters('a', 'b'));
   t.equal(raft.transferee, undefined, 'removing the transferee cancels the transfer');
 });
 
@@ -98,7 +98,7 @@ t.test('a leader wakes up for heartbeats, the quorum check and the end of a tran
   raft.transferLeadership('b');
   tick(raft, 1);
   raft.transferLeadership('c');
-  sentBy(raft);
+  takeSentMessages(raft);
   for (const expected of ['3 3 c', '4 3 c', '2 0 c', '1 0 none', '1 3 none', '4 3 none']) {
     const ticks = raft.ticksUntilDue;
     t.equal(
@@ -114,7 +114,7 @@ t.test('only replies from voters count for check-quorum, and a new voter gets ti
     [(raft) => acknowledge(raft, 'd', 1), 'follower'],
     [(raft) => receive(raft, 'x', { type: 'heartbeatReply', round: 1 }), 'follower'],
     [(raft) => acknowledge(raft, 'b', 1), 'leader'],
-    [(raft) => raft.applyConfiguration(votersOf('a', 'e')), 'leader'],
+    [(raft) => raft.applyConfiguration(configWithVoters('a', 'e')), 'leader'],
   ];
   for (const [action, role] of cases) {
     const raft = createLeader('');
@@ -146,8 +146,8 @@ t.test('a commit can omit a follower if enough other voters are at least as up t
   const raft = createLeader();
   raft.transferLeadership('c');
   t.equal(sparesOf(raft), 'd');
-  const unsafe: Configuration[] = [{ ...withLearner, votersOutgoing: ['a'] }, votersOf('b', 'c', 'd')];
-  for (const configuration of unsafe) {
+  const transitionalConfigs: Configuration[] = [{ ...learnerConfig, votersOutgoing: ['a'] }, configWithVoters('b', 'c', 'd')];
+  for (const configuration of transitionalConfigs) {
     raft.applyConfiguration(configuration);
     t.equal(sparesOf(raft), '');
   }
@@ -204,9 +204,9 @@ t.test('a follower gets one snapshot at a time, and none while it is unresponsiv
   const replyToHeartbeat = () => raft.step({ type: 'heartbeatReply', from: 'c', to: 'a', term: 1, round: 0 });
   raft.log.compact(1);
   t.strictSame([snapshotsAfter(replyToHeartbeat), snapshotsAfter(replyToHeartbeat)], [['c'], []]);
-  raft.snapshotSent('b', 1);
-  raft.snapshotSent('c', undefined);
-  t.strictSame(sentBy(raft), []);
+  raft.onSnapshotSent('b', 1);
+  raft.onSnapshotSent('c', undefined);
+  t.strictSame(takeSentMessages(raft), []);
   tick(raft, 10);
   t.strictSame([snapshotsAfter(() => raft.append([bytes('x')])), snapshotsAfter(replyToHeartbeat)], [[], ['c']]);
 });

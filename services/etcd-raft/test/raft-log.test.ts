@@ -32,7 +32,7 @@ t.test('a log refuses gaps, and the loss of committed or unapplied entries', asy
 
 t.test('after a restart, the commit index is between the applied and the last entry', async (t) => {
   t.strictSame(
-    [0, 3, 9].map((saved) => new RaftLog(emptyBase, entriesWithTerms(1, 1, 1, 1), saved, 2).commit),
+    [0, 3, 9].map((savedCommit) => new RaftLog(emptyBase, entriesWithTerms(1, 1, 1, 1), savedCommit, 2).commit),
     [2, 3, 4],
   );
 });

@@ -6,7 +6,7 @@ import { InvalidMembershipChangeError } from '../src/contract.js';
 import { changed } from '../src/raft/configuration.js';
 import { Quorum } from '../src/raft/quorum.js';
 import type { Raft } from '../src/raft/raft.js';
-import { memberById, bytes, proposeChange, createElectedGroup, runTicks, createMember, votersOf } from './raft-group.js';
+import { memberById, bytes, proposeChange, createElectedGroup, runTicks, createMember, configWithVoters } from './raft-group.js';
 
 const createJoiningMember = (id: string) =>
   createMember(id, { configuration: { voters: [], votersOutgoing: [], learners: [] } });
@@ -16,9 +16,9 @@ const configurationOf = (raft: Raft) => {
 };
 
 t.test('a change of one voter applies directly; a larger one needs a joint configuration', async (t) => {
-  const currentConfig = votersOf('a', 'b', 'c');
-  t.strictSame(changed(currentConfig, [{ type: 'addVoter', id: 'd' }]), votersOf('a', 'b', 'c', 'd'));
-  t.strictSame(changed(currentConfig, [{ type: 'remove', id: 'c' }]), votersOf('a', 'b'));
+  const currentConfig = configWithVoters('a', 'b', 'c');
+  t.strictSame(changed(currentConfig, [{ type: 'addVoter', id: 'd' }]), configWithVoters('a', 'b', 'c', 'd'));
+  t.strictSame(changed(currentConfig, [{ type: 'remove', id: 'c' }]), configWithVoters('a', 'b'));
   t.strictSame(
     changed(currentConfig, [
       { type: 'remove', id: 'c' },
@@ -33,7 +33,7 @@ t.test('a change of one voter applies directly; a larger one needs a joint confi
 });
 
 t.test('invalid changes are refused', async (t) => {
-  const currentConfig = { ...votersOf('a'), learners: ['l'] };
+  const currentConfig = { ...configWithVoters('a'), learners: ['l'] };
   for (const changes of [
     [],
     [{ type: 'addVoter', id: 'a' }],
@@ -52,9 +52,9 @@ t.test('invalid changes are refused', async (t) => {
 t.test('in a joint configuration, decisions need both majorities', async (t) => {
   const quorum = new Quorum({ voters: ['a', 'd', 'e'], votersOutgoing: ['a', 'b', 'c'], learners: ['l'] });
   const votes =
-    (yes: string, refusingIds = '') =>
+    (grantingIds: string, refusingIds = '') =>
     (id: string) =>
-      yes.includes(id) ? true : refusingIds.includes(id) ? false : undefined;
+      grantingIds.includes(id) ? true : refusingIds.includes(id) ? false : undefined;
   t.equal(quorum.voteOutcome(votes('abc')), 'open');
   t.equal(quorum.voteOutcome(votes('ade')), 'open');
   t.equal(quorum.voteOutcome(votes('abd')), 'won');
@@ -71,8 +71,8 @@ t.test('a change that could lose the quorum is refused while a voter does not re
   const a = memberById(rafts, 'a');
   runTicks(rafts, 1);
   proposeChange(a, { type: 'addLearner', id: 'd' });
-  const runWithout = (unresponsive: string) =>
-    runTicks(rafts, 30, ({ from, to }) => !unresponsive.includes(from) && !unresponsive.includes(to));
+  const runWithout = (unresponsiveIds: string) =>
+    runTicks(rafts, 30, ({ from, to }) => !unresponsiveIds.includes(from) && !unresponsiveIds.includes(to));
   const propose = (type: 'addVoter' | 'promote' | 'remove', id: string) => proposeChange(a, { type, id });
   runWithout('c');
   t.equal(propose('addVoter', 'e'), 'unhealthy');
@@ -122,7 +122,7 @@ t.test('a learner that is too far behind is not promoted', async (t) => {
 });
 
 t.test('a learner never campaigns', async (t) => {
-  const learner = createMember('d', { configuration: { ...votersOf('a', 'b', 'c'), learners: ['d'] } });
+  const learner = createMember('d', { configuration: { ...configWithVoters('a', 'b', 'c'), learners: ['d'] } });
   for (let tick = 0; tick < 50; tick += 1) learner.tick();
   t.strictSame([learner.role, learner.term], ['follower', 0]);
 });

@@ -240,11 +240,11 @@ t.test('a replacement is acknowledged after the group leaves the joint configura
 t.test('leadership can be transferred, but only by the leader and to a known member', async (t) => {
   const group = await startGroup(4);
   const oldLeader = group.leader().node;
-  const to = initial.find((id) => id !== oldLeader.status().id) ?? '';
+  const transfereeId = initial.find((id) => id !== oldLeader.status().id) ?? '';
   await group.run(async () => {
-    await oldLeader.transferLeadership(to);
-    t.equal(group.leader().node.status().id, to);
-    t.match(await rejectionOf(oldLeader.transferLeadership(to)), { reason: 'notLeader' });
+    await oldLeader.transferLeadership(transfereeId);
+    t.equal(group.leader().node.status().id, transfereeId);
+    t.match(await rejectionOf(oldLeader.transferLeadership(transfereeId)), { reason: 'notLeader' });
     t.match(await rejectionOf(group.leader().node.transferLeadership('x')), { reason: 'badTransferee' });
   });
 });

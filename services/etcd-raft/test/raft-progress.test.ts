@@ -12,7 +12,7 @@ function createProgress(messageCount: number, bytes = 1): Progress {
   for (let count = 0; count < messageCount; count += 1) progress.sent(progress.next, 1, bytes);
   return progress;
 }
-const stateOf = ({ state, match, next, inflight, isPaused }: Progress) =>
+const formatState = ({ state, match, next, inflight, isPaused }: Progress) =>
   `${state} match=${match} next=${next} inflight=${inflight}${isPaused ? ' paused' : ''}`;
 
 t.test('a full in-flight window pauses replication until the follower replies', async (t) => {
@@ -31,7 +31,7 @@ t.test('a full in-flight window pauses replication until the follower replies', 
     progress.sent(progress.next, 1, bytes);
     progress.recordRejection(9, 6);
     progress.recordAck(6);
-    t.equal(stateOf(progress), 'replicate match=6 next=7 inflight=0', 'a rejection empties the window');
+    t.equal(formatState(progress), 'replicate match=6 next=7 inflight=0', 'a rejection empties the window');
   }
 });
 
@@ -40,9 +40,9 @@ t.test('late replies and empty messages change nothing', async (t) => {
   t.strictSame([progress.recordAck(4), progress.recordAck(5)], [false, false]);
   progress.recordRejection(5, 1);
   progress.sent(7, 0, 0);
-  t.equal(stateOf(progress), 'replicate match=5 next=8 inflight=2');
+  t.equal(formatState(progress), 'replicate match=5 next=8 inflight=2');
   progress.recordAck(8);
-  t.equal(stateOf(progress), 'replicate match=8 next=9 inflight=0');
+  t.equal(formatState(progress), 'replicate match=8 next=9 inflight=0');
 });
 
 t.test("a rejected probe is retried at the follower's hint, but never before the match index", async (t) => {
@@ -56,7 +56,7 @@ t.test("a rejected probe is retried at the follower's hint, but never before the
     progress.becomeProbe(10);
     progress.sent(10, 1, 1);
     progress.recordRejection(rejectedIndex, hintIndex);
-    t.equal(stateOf(progress), `probe match=5 ${expected}`);
+    t.equal(formatState(progress), `probe match=5 ${expected}`);
   }
 });
 
@@ -65,9 +65,9 @@ t.test('during a snapshot, only a new acknowledgement resumes replication', asyn
   progress.becomeSnapshot();
   progress.recordHeartbeatAck();
   progress.recordAck(5);
-  t.equal(stateOf(progress), 'snapshot match=5 next=7 inflight=0 paused');
+  t.equal(formatState(progress), 'snapshot match=5 next=7 inflight=0 paused');
   progress.recordAck(20);
-  t.equal(stateOf(progress), 'replicate match=20 next=21 inflight=0');
+  t.equal(formatState(progress), 'replicate match=20 next=21 inflight=0');
 });
 
 t.test('a follower is active from its first acknowledgement until it misses a quorum check', async (t) => {

@@ -4,7 +4,7 @@
 import type { MembershipChange } from '../src/contract.js';
 import type { MembershipOutcome } from '../src/raft/leader.js';
 import { raftLimits } from '../src/raft/types.js';
-import { memberById, bytes, proposeChange, makeEntry, createMember, votersOf } from './raft-group.js';
+import { memberById, bytes, proposeChange, makeEntry, createMember, configWithVoters } from './raft-group.js';
 import type { ScriptGroup } from './raft-script-group.js';
 import { describeState } from './raft-script-text.js';
 
@@ -24,7 +24,7 @@ const commands: Readonly<Record<string, Command>> = {
       return makeEntry(offset + 1, Number(entryTerm), 'x'.repeat(size));
     });
     const hardState = { term: Number(term), votedFor: undefined, commit: 0 };
-    const configuration = votersOf(...(voters?.split(',') ?? ids));
+    const configuration = configWithVoters(...(voters?.split(',') ?? ids));
     for (const id of ids) group.rafts.push(createMember(id, { hardState, entries, configuration }));
   },
   tick(group, ids, { times = '1' }) {

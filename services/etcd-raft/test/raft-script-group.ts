@@ -70,7 +70,7 @@ export class ScriptGroup {
       raft.acknowledgeSnapshot(raft.log.commit);
       receivedIndex = metadata.index;
     });
-    this.applyInput(from, (raft) => raft.snapshotSent(to, receivedIndex));
+    this.applyInput(from, (raft) => raft.onSnapshotSent(to, receivedIndex));
   }
 }
 

@@ -24,9 +24,9 @@ t.test('a partition after a member has crashed is not reported as another crash'
   };
   transport.setPeers(new Map([['b', { name: 'b', address }]]));
   t.ok((await countCrashReports(2_000)) > 1, 'each refused connection is reported while b is not listening');
-  const serving = serveWire(createContext('b'), { address, tls, services: [] });
+  const serverPromise = serveWire(createContext('b'), { address, tls, services: [] });
   t.equal(await countCrashReports(5_000), 0);
-  await serving;
+  await serverPromise;
   simulation.crash('b');
   simulation.network.setFaults('a', 'b', { blocked: true });
   t.equal(

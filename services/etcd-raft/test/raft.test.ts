@@ -4,7 +4,7 @@
 import t from 'tap';
 import type { Raft } from '../src/raft/raft.js';
 import type { RaftMessage } from '../src/raft/types.js';
-import { memberById, bytes, createElectedGroup, makeEntry, deliverAll, runTicks, createMember, settle } from './raft-group.js';
+import { memberById, bytes, createElectedGroup, makeEntry, deliverAll, runTicks, createMember, drainMessages } from './raft-group.js';
 
 t.test('a member whose election timer expires becomes the leader (5.2)', async (t) => {
   const rafts = createElectedGroup();
@@ -27,7 +27,7 @@ t.test('a partitioned member requests pre-votes without raising its term', async
   const c = memberById(rafts, 'c');
   for (let tick = 0; tick < 50; tick += 1) {
     c.tick();
-    settle(c);
+    drainMessages(c);
   }
   t.equal(c.term, 1);
   t.equal(c.role, 'preCandidate');
@@ -38,13 +38,13 @@ t.test('members that hear from a leader refuse to elect another', async (t) => {
   const b = memberById(rafts, 'b');
   b.step({ type: 'requestVote', from: 'c', to: 'b', term: 9, lastIndex: 100, lastTerm: 8, transfer: false });
   t.equal(b.term, 1);
-  t.strictSame(settle(b), []);
+  t.strictSame(drainMessages(b), []);
 });
 
 t.test('voters campaign one after the other when the leader is unreachable', async (t) => {
   const rafts = createElectedGroup();
   const [b, c] = [memberById(rafts, 'b'), memberById(rafts, 'c')];
-  for (const raft of [b, c]) raft.unreachable('a');
+  for (const raft of [b, c]) raft.reportUnreachable('a');
   t.strictSame([b.leader, c.leader], [undefined, undefined]);
   b.tick();
   c.tick();
@@ -56,9 +56,9 @@ t.test('voters campaign one after the other when the leader is unreachable', asy
 t.test('a follower that wrongly finds the leader unreachable does not depose it', async (t) => {
   const rafts = createElectedGroup();
   const [b, c] = [memberById(rafts, 'b'), memberById(rafts, 'c')];
-  b.unreachable('c');
+  b.reportUnreachable('c');
   t.equal(b.leader, 'a', 'an unreachable follower changes nothing');
-  c.unreachable('a');
+  c.reportUnreachable('a');
   runTicks(rafts, 3);
   t.strictSame([b.leader, c.leader, c.term, c.role], ['a', 'a', 1, 'follower']);
 });
@@ -68,7 +68,7 @@ t.test('a newly started member repeats its pre-vote requests until it hears from
     let requestCount = 0;
     for (let tick = 0; tick < ticks; tick += 1) {
       raft.tick();
-      if (settle(raft).some(({ type }) => type === 'preVote')) requestCount += 1;
+      if (drainMessages(raft).some(({ type }) => type === 'preVote')) requestCount += 1;
     }
     return requestCount;
   };
@@ -88,7 +88,7 @@ t.test('a newly started member repeats its pre-vote requests until it hears from
 t.test('with leases, a follower keeps following an unreachable leader', async (t) => {
   const c = createMember('c', { config: { leaseMs: 1_000 } });
   c.step({ type: 'heartbeat', from: 'a', to: 'c', term: 1, commit: 0, round: 1 });
-  c.unreachable('a');
+  c.reportUnreachable('a');
   t.equal(c.leader, 'a');
 });
 
@@ -100,7 +100,7 @@ t.test('a member votes once per term, and replies only after the vote was writte
   t.strictSame(ready.messages, []);
   t.match(ready.messagesAfterPersist, [{ type: 'requestVoteReply', granted: true, to: 'a' }]);
   b.step({ type: 'requestVote', from: 'c', to: 'b', term: 1, lastIndex: 0, lastTerm: 0, transfer: false });
-  t.match(settle(b), [{ type: 'requestVoteReply', granted: false, to: 'c' }]);
+  t.match(drainMessages(b), [{ type: 'requestVoteReply', granted: false, to: 'c' }]);
 });
 
 t.test('members do not vote for a candidate whose log is behind (5.4.1)', async (t) => {
@@ -109,7 +109,7 @@ t.test('members do not vote for a candidate whose log is behind (5.4.1)', async 
     entries: [makeEntry(1, 2, 'x')],
   });
   b.step({ type: 'requestVote', from: 'a', to: 'b', term: 3, lastIndex: 5, lastTerm: 1, transfer: false });
-  t.match(settle(b), [{ type: 'requestVoteReply', granted: false }]);
+  t.match(drainMessages(b), [{ type: 'requestVoteReply', granted: false }]);
 });
 
 t.test('an entry is committed when a majority has it, and applied everywhere', async (t) => {
@@ -133,7 +133,7 @@ t.test('a leader counts its own copy only after it was written to its disk', asy
   const ready = a.takeReady(true);
   for (const message of ready.messages) if (message.to === 'b') memberById(rafts, 'b').step(message);
   t.equal(a.log.commit, 1);
-  for (const message of settle(memberById(rafts, 'b'))) a.step(message);
+  for (const message of drainMessages(memberById(rafts, 'b'))) a.step(message);
   t.equal(a.log.commit, 1, 'one durable copy is not a majority');
   a.persisted(ready);
   t.equal(a.log.commit, 2);
@@ -141,12 +141,12 @@ t.test('a leader counts its own copy only after it was written to its disk', asy
 
 t.test('conflicting entries are replaced by those of the leader (5.3)', async (t) => {
   const hardState = { term: 2, votedFor: undefined, commit: 0 };
-  const shared = makeEntry(1, 1, 'shared');
-  const currentEntries = [shared, makeEntry(2, 2, 'kept')];
-  const stale = [shared, makeEntry(2, 1, 'lost'), makeEntry(3, 1, 'lost'), makeEntry(4, 1, 'lost')];
+  const sharedEntry = makeEntry(1, 1, 'shared');
+  const currentEntries = [sharedEntry, makeEntry(2, 2, 'kept')];
+  const staleEntries = [sharedEntry, makeEntry(2, 1, 'lost'), makeEntry(3, 1, 'lost'), makeEntry(4, 1, 'lost')];
   const a = createMember('a', { hardState, entries: currentEntries });
   const b = createMember('b', { hardState, entries: currentEntries });
-  const c = createMember('c', { hardState, entries: stale });
+  const c = createMember('c', { hardState, entries: staleEntries });
   runTicks([a, b, c], 3);
   t.strictSame([a.role, a.term], ['leader', 3]);
   const noOp = '';
@@ -181,7 +181,7 @@ t.test('a leader that hears from no majority steps down (check-quorum)', async (
   const a = memberById(rafts, 'a');
   for (let tick = 0; tick < 21; tick += 1) {
     a.tick();
-    settle(a);
+    drainMessages(a);
   }
   t.equal(a.role, 'follower');
 });
@@ -193,7 +193,7 @@ t.test('a read is served after a majority has confirmed the leader (ReadIndex)',
   const ready = a.takeReady(true);
   t.strictSame(ready.readStates, []);
   for (const message of ready.messages) if (message.to === 'b') memberById(rafts, 'b').step(message);
-  for (const message of settle(memberById(rafts, 'b'))) a.step(message);
+  for (const message of drainMessages(memberById(rafts, 'b'))) a.step(message);
   t.strictSame(a.takeReady(true).readStates, [{ context: 7, index: 1 }]);
 });
 
@@ -323,12 +323,12 @@ t.test('followers reply only to heartbeats whose replies are needed', async (t) 
   t.equal(memberById(rafts, 'a').role, 'leader');
 
   memberById(rafts, 'a').readIndex(1);
-  const heartbeats = settle(memberById(rafts, 'a'));
+  const heartbeats = drainMessages(memberById(rafts, 'a'));
   t.match(heartbeats, [{ type: 'heartbeat' }, { type: 'heartbeat' }]);
   const replies = heartbeats.flatMap((message) => {
     const follower = memberById(rafts, message.to);
     follower.step(message);
-    return settle(follower);
+    return drainMessages(follower);
   });
   t.match(
     replies,

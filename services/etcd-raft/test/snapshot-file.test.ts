@@ -12,25 +12,25 @@ t.test(
   async (t) => {
     const simulation = createSimulation({ seed: 1 });
     const world = simulation.world('a');
-    const store = () => new SnapshotStore(world.disk, '/snapshots', silentTelemetry(world, 'test', 'a').log);
+    const openStore = () => new SnapshotStore(world.disk, '/snapshots', silentTelemetry(world, 'test', 'a').log);
     const chunksPerAttempt: string[][] = [];
     const recordChunks = async (chunks: AsyncIterable<Uint8Array>) => {
       const receivedChunks: string[] = [];
       chunksPerAttempt.push(receivedChunks);
       for await (const chunk of chunks) receivedChunks.push(text(chunk));
     };
-    const work = async () => {
-      const written = store();
-      t.equal(written.latest, undefined);
+    const runScenario = async () => {
+      const writer = openStore();
+      t.equal(writer.latest, undefined);
       for (const index of [10, 20]) {
         const chunks = ['one', 'two'].map((chunk) => Buffer.from(`${chunk} of ${index}`));
-        await written.write({ index, term: 1, configuration }, chunks);
+        await writer.write({ index, term: 1, configuration }, chunks);
       }
-      t.equal(written.latest?.metadata.index, 20);
-      const loadedFile = await store().load(recordChunks);
+      t.equal(writer.latest?.metadata.index, 20);
+      const loadedFile = await openStore().load(recordChunks);
       t.match(loadedFile, {
         metadata: { index: 20, term: 1, configuration },
-        checksum: written.latest?.checksum,
+        checksum: writer.latest?.checksum,
       });
       t.strictSame(chunksPerAttempt, [['one of 20', 'two of 20']]);
 
@@ -39,14 +39,14 @@ t.test(
       const bytes = Buffer.from(await world.disk.readFile(path));
       await file.write(bytes.indexOf('two'), [Buffer.from('owt')]);
       chunksPerAttempt.length = 0;
-      const restartedStore = store();
+      const restartedStore = openStore();
       t.equal((await restartedStore.load(recordChunks))?.metadata.index, 10);
       t.strictSame(chunksPerAttempt, [['one of 20'], ['one of 10', 'two of 10']]);
       t.equal(restartedStore.latest?.metadata.index, 10);
       t.equal((await restartedStore.findNewestIntact())?.metadata.index, 10);
     };
     let isDone = false;
-    const completion = work().finally(() => {
+    const completion = runScenario().finally(() => {
       isDone = true;
     });
     await simulation.run({ untilMs: 60_000, until: () => isDone });
@@ -58,7 +58,7 @@ t.test('a snapshot in a newer format causes an error instead of being skipped as
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('a');
   const store = new SnapshotStore(world.disk, '/snapshots', silentTelemetry(world, 'test', 'a').log);
-  const work = async () => {
+  const runScenario = async () => {
     for (const index of [10, 20])
       await store.write({ index, term: 1, configuration }, [Buffer.from('state')]);
     const path = store.latest?.path ?? '';
@@ -76,7 +76,7 @@ t.test('a snapshot in a newer format causes an error instead of being skipped as
     });
   };
   let isDone = false;
-  const completion = work().finally(() => {
+  const completion = runScenario().finally(() => {
     isDone = true;
   });
   await simulation.run({ untilMs: 60_000, until: () => isDone });

@@ -18,7 +18,7 @@ const entry = (index: number, term = 1): Entry => ({
 const hardState = { term: 1, votedFor: 'a', commit: 0 };
 
 /** Runs `work` in virtual time and returns its result. */
-async function simulated<T>(
+async function runSimulated<T>(
   seed: number,
   work: (world: World, simulation: ReturnType<typeof createSimulation>) => Promise<T>,
 ): Promise<T> {
@@ -39,7 +39,7 @@ async function simulated<T>(
 }
 
 const openWal = (world: World) => Wal.open(world.disk, '/wal', silentTelemetry(world, 'etcd-raft', 'test').log);
-const segment = '/wal/0000000000000001.wal';
+const firstSegmentPath = '/wal/0000000000000001.wal';
 
 async function writeEntries(world: World, count: number): Promise<void> {
   const { wal } = await openWal(world);
@@ -48,7 +48,7 @@ async function writeEntries(world: World, count: number): Promise<void> {
 }
 
 t.test('appended entries survive a restart; a later entry replaces those from its index on', async (t) => {
-  const contents = await simulated(1, async (world) => {
+  const contents = await runSimulated(1, async (world) => {
     await writeEntries(world, 5);
     const { wal } = await openWal(world);
     await wal.append({ hardState: { ...hardState, term: 2 }, entries: [entry(4, 2)] });
@@ -68,14 +68,14 @@ t.test('appended entries survive a restart; a later entry replaces those from it
 
 /** Returns the length of the first segment without its preallocated zeros. */
 async function writtenBytes(world: World): Promise<number> {
-  return (await world.disk.readFile(segment)).findLastIndex((byte) => byte !== 0) + 1;
+  return (await world.disk.readFile(firstSegmentPath)).findLastIndex((byte) => byte !== 0) + 1;
 }
 
 t.test('the incomplete end of a log after a crash is removed, and appending continues', async (t) => {
   for (const removedBytes of [1, 23, 24, 60, 200]) {
-    const contents = await simulated(removedBytes, async (world) => {
+    const contents = await runSimulated(removedBytes, async (world) => {
       await writeEntries(world, 3);
-      const file = await world.disk.open(segment);
+      const file = await world.disk.open(firstSegmentPath);
       await file.truncate((await writtenBytes(world)) - removedBytes);
       const { wal } = await openWal(world);
       await wal.append({ entries: [entry(3, 2)] });
@@ -94,9 +94,9 @@ t.test('the incomplete end of a log after a crash is removed, and appending cont
 });
 
 t.test('segments are preallocated, and a full segment is truncated after its last frame', async (t) => {
-  const { sizes, fileBytes, written, count } = await simulated(1, async (world) => {
+  const { sizes, fileBytes, usedBytes, count } = await runSimulated(1, async (world) => {
     const { wal } = await openWal(world);
-    const file = await world.disk.open(segment);
+    const file = await world.disk.open(firstSegmentPath);
     const sizes = new Set<number>();
     for (let index = 1; index <= 100; index += 1) {
       await wal.append({ entries: [entry(index)] });
@@ -109,19 +109,19 @@ t.test('segments are preallocated, and a full segment is truncated after its las
     return {
       sizes,
       fileBytes: await file.size(),
-      written: await writtenBytes(world),
+      usedBytes: await writtenBytes(world),
       count: contents.entries.length,
     };
   });
   t.equal(sizes.size, 1);
-  t.equal(fileBytes, written);
+  t.equal(fileBytes, usedBytes);
   t.equal(count, 102);
 });
 
 t.test('a damaged record before an intact one is refused, with file, offset and advice', async (t) => {
-  const openAttempt = simulated(1, async (world) => {
+  const openAttempt = runSimulated(1, async (world) => {
     await writeEntries(world, 5);
-    const file = await world.disk.open(segment);
+    const file = await world.disk.open(firstSegmentPath);
     await file.write(300, [new Uint8Array([1, 2, 3, 4])]);
     return openWal(world);
   });
@@ -153,7 +153,7 @@ t.test('after a crash during an unsynced write, all acknowledged data are found'
 });
 
 t.test('after a full disk has failed one append, all further ones fail', async (t) => {
-  await simulated(1, async (world, simulation) => {
+  await runSimulated(1, async (world, simulation) => {
     const { wal } = await openWal(world);
     await wal.append({ hardState, entries: [entry(1)] });
     simulation.diskFaults('host').full = true;
@@ -164,12 +164,12 @@ t.test('after a full disk has failed one append, all further ones fail', async (
 });
 
 t.test('a vote survives the removal of old segments, even after a crash during rotation', async (t) => {
-  const result = await simulated(1, async (world) => {
+  const result = await runSimulated(1, async (world) => {
     const { wal } = await openWal(world);
     await wal.append({ hardState: { term: 7, votedFor: 'b', commit: 0 }, entries: [entry(1)] });
     await wal.close();
     // A segment without a header: the process crashed right after it created the file.
-    await (await world.disk.open(segment)).truncate(await writtenBytes(world));
+    await (await world.disk.open(firstSegmentPath)).truncate(await writtenBytes(world));
     await (await world.disk.open('/wal/0000000000000002.wal', { create: true })).close();
     const reopenedWal = (await openWal(world)).wal;
     await reopenedWal.append({ entries: [entry(2)] });
@@ -181,14 +181,14 @@ t.test('a vote survives the removal of old segments, even after a crash during r
 });
 
 t.test('a log of another format is refused with instructions', async (t) => {
-  const openAttempt = simulated(1, async (world) => {
+  const openAttempt = runSimulated(1, async (world) => {
     const { wal } = await openWal(world);
     await wal.append({ entries: [entry(1)] });
     await wal.close();
-    const bytes = await world.disk.readFile(segment);
+    const bytes = await world.disk.readFile(firstSegmentPath);
     // Keep only the first frame and clear its segment-head flag, so that the segment looks like format 1.
     const firstFrameBytes = 24 + new DataView(bytes.buffer, bytes.byteOffset).getUint32(4, true);
-    const file = await world.disk.open(segment);
+    const file = await world.disk.open(firstSegmentPath);
     await file.truncate(firstFrameBytes);
     await file.close();
     const payload = Buffer.from(bytes.subarray(24, firstFrameBytes));
@@ -196,30 +196,30 @@ t.test('a log of another format is refused with instructions', async (t) => {
     const header = Buffer.from(bytes.subarray(0, 24));
     header.writeUInt32LE(crc32(payload), 16);
     header.writeUInt32LE(crc32(header.subarray(0, 20)), 20);
-    await world.disk.writeFileAtomic(segment, Buffer.concat([header, payload]));
+    await world.disk.writeFileAtomic(firstSegmentPath, Buffer.concat([header, payload]));
     return openWal(world);
   });
   await t.rejects(openAttempt, /format 1.*Start the version that wrote it/);
 });
 
 t.test('a log of a newer version is not reported as damaged, and stays unchanged', async (t) => {
-  const { openError, bytesBefore, bytesAfter } = await simulated(1, async (world) => {
+  const { openError, bytesBefore, bytesAfter } = await runSimulated(1, async (world) => {
     const { wal } = await openWal(world);
     await wal.append({ entries: [entry(1)] });
     await wal.close();
-    const bytes = Buffer.from(await world.disk.readFile(segment));
+    const bytes = Buffer.from(await world.disk.readFile(firstSegmentPath));
     const payload = bytes.subarray(24, 24 + bytes.readUInt32LE(4));
     // Set an unknown flag and format version 3.
     payload.writeUInt8(payload.readUInt8(0) | 0x80, 0);
     payload.writeUInt8(3, 1);
     bytes.writeUInt32LE(crc32(payload), 16);
     bytes.writeUInt32LE(crc32(bytes.subarray(0, 20)), 20);
-    await world.disk.writeFileAtomic(segment, bytes);
+    await world.disk.writeFileAtomic(firstSegmentPath, bytes);
     const openError = await openWal(world).then(
       () => undefined,
       (error: unknown) => error,
     );
-    return { openError, bytesBefore: bytes, bytesAfter: await world.disk.readFile(segment) };
+    return { openError, bytesBefore: bytes, bytesAfter: await world.disk.readFile(firstSegmentPath) };
   });
   t.match(openError, { name: 'NewerFormatError', message: /wal was written by a newer version .*format 3; / });
   t.strictSame(Buffer.from(bytesAfter), bytesBefore);

@@ -22,12 +22,12 @@ void runComponent({
     'max-size': {
       kind: 'int',
       description: 'maximum size of the data directory in MiB',
-      default: `${historyMiB.usual}`,
+      default: `${historyMiB.defaultValue}`,
     },
     'max-age': {
       kind: 'int',
       description: 'hours after which records are removed',
-      default: `${historyHours.usual}`,
+      default: `${historyHours.defaultValue}`,
     },
   },
   start: (world, config, flags) => {

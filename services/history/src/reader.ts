@@ -50,14 +50,14 @@ export interface Reader {
 export function createReader(api: ApiTransport, peer: Identity, impersonation: unknown): Reader {
   const { commonName: user, organizations } = impersonation === undefined ? peer : resolveImpersonation(peer, impersonation);
   const isOperator = organizations.includes(groups.operators);
-  const verdicts = new Map<string, Promise<boolean>>();
+  const decisions = new Map<string, Promise<boolean>>();
   const isAllowed = async (permission: Permission) => {
     if (organizations.includes(groups.masters)) return true;
     const key = JSON.stringify(permission);
     const spec = { user, groups: [...organizations, 'system:authenticated'], resourceAttributes: permission };
-    const verdict = verdicts.get(key) ?? reviewAccess(api, spec);
-    verdicts.set(key, verdict);
-    return verdict;
+    const decision = decisions.get(key) ?? reviewAccess(api, spec);
+    decisions.set(key, decision);
+    return decision;
   };
   return {
     isOperator,

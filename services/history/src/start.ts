@@ -28,7 +28,7 @@ import { Gaps } from './storage/gaps.js';
 import type { LogLimits } from './storage/segment-log.js';
 import { recordUsage } from './usage/recorder.js';
 
-const tidyEveryMs = 60_000;
+const maintenanceEveryMs = 60_000;
 
 /**
  * The recorders that need only the shared context. Each recorder claims a fraction of the disk budget, and
@@ -60,12 +60,12 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
   const wire = { world, telemetry, links };
   const folder = await DataFolder.open(world, telemetry.log, config.dataDirectory, config.limits);
   const gaps = await Gaps.open(folder, telemetry.metrics);
-  const stop = new AbortController();
+  const stopController = new AbortController();
   const addresses = mapLiveValue(config.components, (others) => ({
     ...others,
     [config.name]: localDialAddress(config.listen),
   }));
-  const sources = dialSources(wire, tls, addresses, stop.signal);
+  const sources = dialSources(wire, tls, addresses, stopController.signal);
   const context = {
     world,
     telemetry,
@@ -78,26 +78,26 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
     compose,
     isProxyInKernel,
     hasNodeNetworks: config.hasNodeNetworks,
-    stopping: stop.signal,
+    stopping: stopController.signal,
   };
-  const started: Recorder[] = [recordStatus(context)];
-  started.push(await recordIncidents(context, started));
-  for (const startRecorder of recorderFactories) started.push(await startRecorder(context));
+  const activeRecorders: Recorder[] = [recordStatus(context)];
+  activeRecorders.push(await recordIncidents(context, activeRecorders));
+  for (const startRecorder of recorderFactories) activeRecorders.push(await startRecorder(context));
   const api = connectApiserver(wire, { addresses: config.apiservers, tls });
   const changeRecorder = await recordChanges(context);
-  started.push(changeRecorder, await recordServices(context, api, changeRecorder.changes));
-  started.push(recordLastKnown(context, api, changeRecorder.changes));
-  const services = [config.debug, createHistoryService(api, started)];
+  activeRecorders.push(changeRecorder, await recordServices(context, api, changeRecorder.changes));
+  activeRecorders.push(recordLastKnown(context, api, changeRecorder.changes));
+  const services = [config.debug, createHistoryService(api, activeRecorders)];
   const server = await serveWire(wire, { address: config.listen, tls, services });
-  const sinks = Object.assign({}, ...started.map(({ lanes }) => lanes));
+  const sinks = Object.assign({}, ...activeRecorders.map(({ lanes }) => lanes));
   const collectionTask = sources.runForEach((source) => collectJournal({ ...context, sinks }, source));
-  const tidyTimer = world.timers.setInterval(() => void folder.tidy(), tidyEveryMs);
-  let stopped: Promise<void> | undefined;
+  const maintenanceTimer = world.timers.setInterval(() => void folder.runMaintenance(), maintenanceEveryMs);
+  let shutdownTask: Promise<void> | undefined;
   const shutDown = async () => {
-    stop.abort();
-    tidyTimer.cancel();
+    stopController.abort();
+    maintenanceTimer.cancel();
     await Promise.all([collectionTask, server.close(0), api.close()]);
-    for (const recorder of started) await recorder.close?.();
+    for (const recorder of activeRecorders) await recorder.close?.();
     await folder.close();
   };
   return {
@@ -105,16 +105,16 @@ async function start(world: World, config: HistoryConfig): Promise<RunningCompon
     role: () => (folder.writeError === undefined ? 'serving' : 'not storing'),
     ready: () => true,
     stop: () => {
-      stopped ??= shutDown();
-      return stopped;
+      shutdownTask ??= shutDown();
+      return shutdownTask;
     },
   };
 }
 
 /** Any client with a certificate of the cluster may call this service. The methods check permissions. */
-function createHistoryService(api: ApiTransport, started: readonly Recorder[]): WireService {
+function createHistoryService(api: ApiTransport, activeRecorders: readonly Recorder[]): WireService {
   const unary: Record<string, UnaryHandler> = {};
-  for (const [name, method] of started.flatMap(({ methods }) => Object.entries(methods)))
+  for (const [name, method] of activeRecorders.flatMap(({ methods }) => Object.entries(methods)))
     unary[`history.${name}`] = async ({ head }, { peer, signal }) => {
       const fields = isObject(head) ? head : {};
       const response = await method({ fields, reader: createReader(api, peer, fields.as), signal });
@@ -124,11 +124,11 @@ function createHistoryService(api: ApiTransport, started: readonly Recorder[]): 
 }
 
 function recordStatus({ folder, gaps, sources, telemetry: { metrics } }: RecorderContext): Recorder {
-  const size = metrics.gauge('kubelab_history_bytes', 'Disk space used by each part of the history.', [
+  const sizeGauge = metrics.gauge('kubelab_history_bytes', 'Disk space used by each part of the history.', [
     'part',
   ]);
   metrics.onCollect(() => {
-    for (const { name, bytes } of folder.status()) size.set({ part: name }, bytes);
+    for (const { name, bytes } of folder.status()) sizeGauge.set({ part: name }, bytes);
   });
   return {
     lanes: {},

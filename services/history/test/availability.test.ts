@@ -5,8 +5,8 @@ import type { ConnectionCount, ServiceAvailability } from '@kubelab/history/avai
 import { outcomeText } from '@kubelab/history/incident-words';
 import type { StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, incidentReports, stall, createStep } from './evidence.js';
-import { traffic } from './traffic.js';
+import { atSecond, components, incidentReports, apiStall, createStep } from './evidence.js';
+import { createTraffic } from './traffic.js';
 
 const primaryBackend = { timeMs: atSecond(-100), pods: ['default/db-0'], nodes: ['node-1'] };
 const dbService = (overrides: Partial<ServiceAvailability> = {}): ServiceAvailability[] => [
@@ -25,7 +25,7 @@ const faultSteps = (overrides: Partial<StepRecord>) => [
   createStep(0, 'chaos-0', 'fault.injected', { subject: 'fault/f1', ...overrides }),
   createStep(30, 'chaos-0', 'fault.healed', { subject: 'fault/f1' }),
 ];
-const apiOutage = [...pauseSteps('etcd-raft-0'), ...stall(0, 8)];
+const apiOutage = [...pauseSteps('etcd-raft-0'), ...apiStall(0, 8)];
 
 /** Returns the first incident, with its timelines as `STATE SECONDS`. */
 function firstReport(...input: Parameters<typeof incidentReports>) {
@@ -43,26 +43,26 @@ t.test('a Service is up only while successes are observed', async (t) => {
   const idleReport = firstReport(apiOutage, dbService());
   t.match(idleReport.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
   t.strictSame(idleReport.statesOf('service/default/db'), ['not-observed 0']);
-  const stoppedTrafficReport = firstReport(apiOutage, dbService({ connections: traffic(-5, 2) }));
+  const stoppedTrafficReport = firstReport(apiOutage, dbService({ connections: createTraffic(-5, 2) }));
   t.match(stoppedTrafficReport.noticed, 'Service db: its only endpoint stayed ready; the impact on clients is unknown.');
   t.strictSame(stoppedTrafficReport.statesOf('service/default/db'), ['up 0', 'not-observed 2']);
   t.match(
-    firstReport(apiOutage, dbService({ connections: traffic(-5, 20) })).noticed,
+    firstReport(apiOutage, dbService({ connections: createTraffic(-5, 20) })).noticed,
     /Service db: .*; connections succeeded\. .* does not rule out application errors/,
   );
 });
 
 t.test('a Service is down if client operations fail, even if connections succeed', async (t) => {
-  const observations = traffic(2, 9, { method: 'client', failed: 5 });
-  const { noticed, statesOf } = firstReport(apiOutage, dbService({ connections: traffic(-5, 20), observations }));
+  const observations = createTraffic(2, 9, { method: 'client', failed: 5 });
+  const { noticed, statesOf } = firstReport(apiOutage, dbService({ connections: createTraffic(-5, 20), observations }));
   t.match(noticed, 'Service db had failed requests');
   t.strictSame(statesOf('service/default/db'), ['up 0', 'down 2', 'up 9']);
 });
 
 t.test('each port has its own states', async (t) => {
   const connections = [
-    ...traffic(-5, 40, { port: 'metrics' }),
-    ...traffic(0, 30, { port: 'sql', failed: 1 }),
+    ...createTraffic(-5, 40, { port: 'metrics' }),
+    ...createTraffic(0, 30, { port: 'sql', failed: 1 }),
   ];
   const { noticed, statesOf, outcome } = firstReport(faultSteps({}), dbService({ connections }));
   t.match(noticed, /^Service db \(port sql\) was down for 30\.0 s/);
@@ -71,20 +71,20 @@ t.test('each port has its own states', async (t) => {
 });
 
 t.test('a recovery is only presumed until a successful connection is observed', async (t) => {
-  const stalls = traffic(0, 30, { method: 'sockets', failed: 1 });
+  const stalls = createTraffic(0, 30, { method: 'sockets', failed: 1 });
   const partition = faultSteps({ pods: primaryBackend.pods });
   t.match(firstReport(partition, dbService({ observations: stalls })), {
     noticed: /^Service db was down for 30\.0 s: TCP connections stalled\./,
     outcome: /^presumed recovered after 30\.0 s: no successful connection/,
   });
   t.equal(
-    firstReport(partition, dbService({ observations: stalls, connections: traffic(31, 32) })).outcome,
+    firstReport(partition, dbService({ observations: stalls, connections: createTraffic(31, 32) })).outcome,
     'recovered after 30.0 s',
   );
 });
 
 t.test('a paused load balancer makes published Services unreachable', async (t) => {
-  const { noticed, statesOf } = firstReport(pauseSteps('load-balancer-0'), dbService({ connections: traffic(-5, 20) }), {
+  const { noticed, statesOf } = firstReport(pauseSteps('load-balancer-0'), dbService({ connections: createTraffic(-5, 20) }), {
     components: [...components, 'load-balancer-0'],
   });
   t.match(noticed, /^Published Services were unreachable for 8\.0 s\./);
@@ -93,18 +93,18 @@ t.test('a paused load balancer makes published Services unreachable', async (t) 
 });
 
 t.test('a disconnected load balancer is assumed to fail midway through the possible period', async (t) => {
-  const unresponsive = createStep(1.5, 'load-balancer-0', 'component.silent', {
+  const silentStep = createStep(1.5, 'load-balancer-0', 'component.silent', {
     earliestMs: atSecond(0),
     inferred: true,
   });
-  const { startMs } = firstReport([unresponsive, createStep(10, 'load-balancer-0', 'component.answering')], dbService(), {
+  const { startMs } = firstReport([silentStep, createStep(10, 'load-balancer-0', 'component.answering')], dbService(), {
     components: [...components, 'load-balancer-0'],
   });
   t.equal(startMs, atSecond(0.75));
 });
 
 t.test('a frozen pod is down, although the kernel accepts its connections', async (t) => {
-  const service = dbService({ connections: traffic(-5, 40) });
+  const service = dbService({ connections: createTraffic(-5, 40) });
   t.match(firstReport(pauseSteps('node-1'), service).noticed, /^Service db was down for 8\.0 s.* through node-1 hung/);
   t.match(
     firstReport(faultSteps({ pods: primaryBackend.pods, sendsSignals: true }), service).noticed,
@@ -116,9 +116,9 @@ t.test('a frozen pod is down, although the kernel accepts its connections', asyn
     /down|hung/,
     'only the kubelet is paused',
   );
-  const serving = dbService({ observations: traffic(-5, 40, { method: 'sockets' }) });
+  const servingService = dbService({ observations: createTraffic(-5, 40, { method: 'sockets' }) });
   t.notMatch(
-    firstReport(pauseSteps('node-1'), serving).noticed,
+    firstReport(pauseSteps('node-1'), servingService).noticed,
     'was down',
     'received data proves that the pod was not frozen',
   );
@@ -144,21 +144,21 @@ t.test('the API is down until its endpoint reaches a ready apiserver', async (t)
     createStep(20, name, 'component.ready'),
   ]);
   t.match(firstReport(records), { recoveredMs: atSecond(20), effect: { failure: /so no apiserver was left\.$/ } });
-  const { statesOf } = firstReport(records, [], { apiConnections: traffic(0, 33, { failed: 5 }) });
+  const { statesOf } = firstReport(records, [], { apiConnections: createTraffic(0, 33, { failed: 5 }) });
   t.strictSame(statesOf('api'), ['down 0', 'up 33']);
 });
 
 t.test('after a pause, the API is down until an apiserver responds to new connections', async (t) => {
-  const waits = [10, 11].map((until, index) =>
+  const hungHandshakes = [10, 11].map((until, index) =>
     createStep(0.1, 'endpoint-0', 'api.hung', { subject: `api/apiserver-${index}/handshakes`, untilMs: atSecond(until) }),
   );
   const pauses = [...pauseSteps('apiserver-0'), ...pauseSteps('apiserver-1')];
   t.strictSame(firstReport(pauses).statesOf('api'), ['down 0', 'up 8']);
-  const { statesOf, noticed } = firstReport([...pauses, ...waits]);
+  const { statesOf, noticed } = firstReport([...pauses, ...hungHandshakes]);
   t.strictSame(statesOf('api'), ['down 0', 'up 10']);
   t.notMatch(noticed, 'slowest');
-  t.strictSame(firstReport([...pauseSteps('apiserver-0'), ...waits]).statesOf('api'), ['up 0']);
-  t.strictSame(incidentReports(waits), [], 'clients that send incomplete handshakes cause no incident');
+  t.strictSame(firstReport([...pauseSteps('apiserver-0'), ...hungHandshakes]).statesOf('api'), ['up 0']);
+  t.strictSame(incidentReports(hungHandshakes), [], 'clients that send incomplete handshakes cause no incident');
 });
 
 t.test('the impact is unknown if history-0 was down, paused, out of disk or lost records', async (t) => {
@@ -177,17 +177,17 @@ t.test('the impact is unknown if history-0 was down, paused, out of disk or lost
 });
 
 t.test('the report of a broken workload names its Service that never had a pod', async (t) => {
-  const stuck = createStep(0, 'history-0', 'app.failing', {
+  const stuckStep = createStep(0, 'history-0', 'app.failing', {
     subject: 'deployment/default/db',
     title: 'db is stuck',
   });
   const emptyService = dbService({ endpoints: [{ timeMs: atSecond(-4), ready: 0 }], backends: [] });
-  t.match(firstReport([stuck], emptyService).noticed, 'Service db had no ready pod');
+  t.match(firstReport([stuckStep], emptyService).noticed, 'Service db had no ready pod');
   t.notMatch(firstReport(apiOutage, emptyService).noticed, 'Service db');
 });
 
 t.test('a second API stall is reported separately from the first recovery', async (t) => {
-  t.match(firstReport([...faultSteps({ targets: ['etcd-raft-0'] }), ...stall(0, 1), ...stall(10, 14)]), {
+  t.match(firstReport([...faultSteps({ targets: ['etcd-raft-0'] }), ...apiStall(0, 1), ...apiStall(10, 14)]), {
     noticed: 'API writes stalled for 1.0 s, and later for another 4.0 s.',
     outcome: 'recovered after 1.0 s, with a later relapse',
   });
@@ -195,7 +195,7 @@ t.test('a second API stall is reported separately from the first recovery', asyn
 
 t.test('a timeline that is too long drops successful periods but keeps every outage', async (t) => {
   const connections = Array.from({ length: 45 }, (_, index) =>
-    traffic(4 * index, 4 * index + 1, index % 2 === 0 ? { failed: 1 } : {}),
+    createTraffic(4 * index, 4 * index + 1, index % 2 === 0 ? { failed: 1 } : {}),
   ).flat();
   const intervals =
     firstReport(faultSteps({}).slice(0, 1), dbService({ connections })).effect?.timelines?.[1]?.intervals ?? [];
@@ -215,8 +215,8 @@ t.test('with a full disk, the recovery is unknown, and the report suggests no re
 
 t.test('a Service with stalled sockets is degraded if a pod is unaffected, otherwise down', async (t) => {
   const samples = {
-    connections: traffic(-5, 40),
-    observations: traffic(0, 30, { method: 'sockets', failed: 1 }),
+    connections: createTraffic(-5, 40),
+    observations: createTraffic(0, 30, { method: 'sockets', failed: 1 }),
   };
   const impactWithPods = (...pods: string[]) =>
     firstReport(faultSteps({ pods: primaryBackend.pods }), dbService({ ...samples, backends: [{ ...primaryBackend, pods }] })).noticed;
@@ -234,7 +234,7 @@ t.test('an outage that only a readiness probe has noticed gets a lower and an up
   const service = dbService({
     endpoints: [-100, 0.1, 19.1].map((second, index) => ({ timeMs: atSecond(second), ready: (index + 1) % 2 })),
     backends: [primaryBackend, { timeMs: atSecond(0.1), pods: [], nodes: [] }, { ...primaryBackend, timeMs: atSecond(19.1) }],
-    connections: traffic(-20, 0),
+    connections: createTraffic(-20, 0),
   });
   const { noticed, effect } = firstReport(records, service);
   t.match(noticed, /^Service db was down for 19\.0 s.* up to 25\.1 s, counted from its last successful/);

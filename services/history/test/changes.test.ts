@@ -17,20 +17,20 @@ import t, { type Test } from 'tap';
 import { createAccessCheck } from '../src/changes/permissions.js';
 import type { HistoryConfig } from '../src/index.js';
 import type { Permission, Reader } from '../src/reader.js';
-import { simulatedHistory, tlsOf } from './simulated.js';
+import { createSimulatedHistory, tlsOf } from './simulated.js';
 
 const webPod = { group: '', resource: 'pods', namespace: 'default', name: 'web' };
 const revisionsOf = (changes: readonly { readonly revision: number }[]) =>
   changes.map(({ revision }) => revision);
 
 /** Runs a test with history-0 and two fake apiservers, in simulated time. */
-function scenario(
+function historyTest(
   name: string,
   test: (fixture: Fixture) => Promise<void>,
   options: Partial<HistoryConfig> = {},
 ) {
   t.test(name, async (t) => {
-    const history = simulatedHistory(['apiserver-0', 'apiserver-1'], options);
+    const history = createSimulatedHistory(['apiserver-0', 'apiserver-1'], options);
     let isDone = false;
     const result = startFixture(history).then((fixture) => test({ t, ...fixture }));
     const until = () => isDone;
@@ -43,7 +43,7 @@ function scenario(
 
 type Fixture = Awaited<ReturnType<typeof startFixture>> & { readonly t: Test };
 
-async function startFixture(history: ReturnType<typeof simulatedHistory>) {
+async function startFixture(history: ReturnType<typeof createSimulatedHistory>) {
   const [apiserverA, apiserverB] = [await history.startSource('apiserver-0'), await history.startSource('apiserver-1')];
   let { running } = await history.startHistory();
   const { timers, clock } = history.simulation.world('test');
@@ -67,29 +67,29 @@ async function startFixture(history: ReturnType<typeof simulatedHistory>) {
     restart,
     clock,
     queryHistory: history.queryHistory,
-    settle: () => timers.sleep(1_000),
+    waitForCollection: () => timers.sleep(1_000),
   };
 }
 
-scenario("a scheduler's decision is found by its pod's uid, also after a restart", async (fixture) => {
-  const { t, apiserverA, settle, queryHistory } = fixture;
+historyTest("a scheduler's decision is found by its pod's uid, also after a restart", async (fixture) => {
+  const { t, apiserverA, waitForCollection, queryHistory } = fixture;
   for (const uid of ['1', '2']) apiserverA.journal.add('decisions', JSON.stringify({ uid, decision: { node: uid } }));
-  await settle();
+  await waitForCollection();
   await fixture.restart();
   t.strictSame(await queryHistory('decision', { uid: '2' }), { decision: { node: '2' } });
   t.strictSame(await queryHistory('decision', { uid: '3' }), {});
 });
 
-scenario('an object keeps its history after deletion, recreation and a restart', async (fixture) => {
-  const { t, apiserverA, apiserverB, recordChange, settle, queryHistory } = fixture;
+historyTest('an object keeps its history after deletion, recreation and a restart', async (fixture) => {
+  const { t, apiserverA, apiserverB, recordChange, waitForCollection, queryHistory } = fixture;
   recordChange(apiserverB, 2, { object: { phase: 'Running' } });
   recordChange(apiserverA, 1, { type: 'created', uid: 'first' });
   recordChange(apiserverA, 3, { namespace: 'other', type: 'created' });
   recordChange(apiserverA, 4, { type: 'deleted', previous: 2 });
-  await settle();
+  await waitForCollection();
   await fixture.restart();
   recordChange(apiserverB, 5, { type: 'created', uid: 'second', previous: 0 });
-  await settle();
+  await waitForCollection();
   const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', webPod);
   t.strictSame([revisionsOf(records), hasOlder], [[1, 2, 4, 5], false]);
   t.has(await queryHistory('revisions', { ...webPod, limit: 1 }), {
@@ -106,31 +106,31 @@ scenario('an object keeps its history after deletion, recreation and a restart',
   await t.rejects(queryHistory('object', webPod), { code: 'invalidArgument' });
 });
 
-scenario('a search finds its changes in blocks of their own, and in shared ones', async (fixture) => {
-  const { t, apiserverA, recordChange, settle, queryHistory } = fixture;
+historyTest('a search finds its changes in blocks of their own, and in shared ones', async (fixture) => {
+  const { t, apiserverA, recordChange, waitForCollection, queryHistory } = fixture;
   const writes = [{ user: 'system:scheduler' }, { user: 'alice', namespace: 'shop' }];
   for (const [index, write] of writes.entries()) recordChange(apiserverA, index + 1, write);
   for (const [index, write] of writes.entries()) {
-    await settle();
+    await waitForCollection();
     recordChange(apiserverA, index + 3, write);
   }
-  await settle();
-  const shop = { group: '', resource: 'pods', namespace: 'shop' };
-  for (const query of [{ byPeople: true }, shop, { ...shop, name: 'web' }])
+  await waitForCollection();
+  const shopFields = { group: '', resource: 'pods', namespace: 'shop' };
+  for (const query of [{ byPeople: true }, shopFields, { ...shopFields, name: 'web' }])
     t.strictSame(revisionsOf((await queryHistory<ChangeList>('changes', query)).changes), [2, 4]);
   t.strictSame(
-    revisionsOf((await queryHistory<EditList>('edits', shop)).edits.map(({ change }) => change)),
+    revisionsOf((await queryHistory<EditList>('edits', shopFields)).edits.map(({ change }) => change)),
     [2, 4],
   );
-  t.strictSame(await queryHistory('edits', { ...shop, resource: 'services' }), { edits: [] });
+  t.strictSame(await queryHistory('edits', { ...shopFields, resource: 'services' }), { edits: [] });
 });
 
-scenario(
+historyTest(
   'heartbeats are merged, and do not count as changes',
-  async ({ t, apiserverA, recordChange, settle, queryHistory }) => {
+  async ({ t, apiserverA, recordChange, waitForCollection, queryHistory }) => {
     recordChange(apiserverA, 1, { type: 'created' });
     for (const revision of [2, 3, 5]) recordChange(apiserverA, revision, { heartbeats: 1 });
-    await settle();
+    await waitForCollection();
     t.has((await queryHistory<ObjectRevisions>('revisions', webPod)).records, [
       { revision: 1 },
       { revision: 3, previous: 1, heartbeats: 2 },
@@ -141,20 +141,20 @@ scenario(
   },
 );
 
-scenario('changes are filtered, paged by time and followed, also if they arrive late', async (fixture) => {
-  const { t, apiserverA, apiserverB, recordChange, settle, queryHistory, clock } = fixture;
+historyTest('changes are filtered, paged by time and followed, also if they arrive late', async (fixture) => {
+  const { t, apiserverA, apiserverB, recordChange, waitForCollection, queryHistory, clock } = fixture;
   const startMs = clock.nowMs();
   const findRevisions = async (query: object) =>
     revisionsOf((await queryHistory<ChangeList>('changes', query)).changes);
   for (const revision of [2, 3, 4, 5]) {
-    await settle();
-    const shop = { group: 'apps', resource: 'deployments', kind: 'Deployment', namespace: 'shop' };
-    recordChange(apiserverA, revision, revision === 3 ? { ...shop, isRollout: true } : {});
+    await waitForCollection();
+    const shopFields = { group: 'apps', resource: 'deployments', kind: 'Deployment', namespace: 'shop' };
+    recordChange(apiserverA, revision, revision === 3 ? { ...shopFields, isRollout: true } : {});
   }
-  await settle();
+  await waitForCollection();
   const { position } = await queryHistory<ChangeList>('changes');
   recordChange(apiserverB, 1, { timeMs: startMs });
-  await settle();
+  await waitForCollection();
   t.strictSame(await findRevisions({ after: position }), [1]);
   const page = await queryHistory<ChangeList>('changes', { limit: 2 });
   t.strictSame(
@@ -172,21 +172,21 @@ scenario('changes are filtered, paged by time and followed, also if they arrive 
   t.strictSame(await queryHistory('rollouts', { namespace: 'default' }), { rollouts: [] });
   // After an etcd restore, revision numbers restart from an earlier value.
   recordChange(apiserverA, 2, { timeMs: clock.nowMs() + 60_000 });
-  await settle();
+  await waitForCollection();
   t.strictSame(await findRevisions({}), [1, 2, 3, 4, 5, 2]);
   await t.rejects(queryHistory('changes', { limit: 2_001 }), { code: 'invalidArgument' });
 });
 
-scenario('an answer with large objects is cut', async ({ t, apiserverA, recordChange, settle, queryHistory }) => {
+historyTest('an answer with large objects is cut', async ({ t, apiserverA, recordChange, waitForCollection, queryHistory }) => {
   for (let revision = 1; revision <= 6; revision += 1) {
     recordChange(apiserverA, revision, { object: { text: 'x'.repeat(2 ** 20) } });
-    await settle();
+    await waitForCollection();
   }
   const { records, hasOlder } = await queryHistory<ObjectRevisions>('revisions', webPod);
   t.strictSame([revisionsOf(records), hasOlder], [[4, 5, 6], true]);
 });
 
-scenario('Events are found after they have expired', async ({ t, apiserverA, recordChange, settle, queryHistory }) => {
+historyTest('Events are found after they have expired', async ({ t, apiserverA, recordChange, waitForCollection, queryHistory }) => {
   const createEventChange = (name: string, podUid: string, count: number) => ({
     resource: 'events',
     name,
@@ -194,12 +194,12 @@ scenario('Events are found after they have expired', async ({ t, apiserverA, rec
     object: { involvedObject: { kind: 'Pod', name: 'web', uid: podUid }, count },
   });
   recordChange(apiserverA, 1, createEventChange('pulled', 'first', 1));
-  await settle();
+  await waitForCollection();
   recordChange(apiserverA, 2, createEventChange('pulled', 'first', 2));
-  await settle();
+  await waitForCollection();
   recordChange(apiserverA, 3, createEventChange('started', 'second', 7));
   recordChange(apiserverA, 4, { ...createEventChange('pulled', 'first', 2), type: 'deleted' });
-  await settle();
+  await waitForCollection();
   const queryEventCounts = async (query: object) =>
     (await queryHistory<EventList>('events', query)).events.map(({ event }) => event.count);
   t.strictSame(await queryEventCounts({ uid: 'first' }), [2]);
@@ -207,9 +207,9 @@ scenario('Events are found after they have expired', async ({ t, apiserverA, rec
   t.strictSame(await queryEventCounts({ namespace: 'other' }), []);
 });
 
-scenario(
+historyTest(
   'routine traces do not push out the others',
-  async ({ t, apiserverA, apiserverB, settle, queryHistory, restart }) => {
+  async ({ t, apiserverA, apiserverB, waitForCollection, queryHistory, restart }) => {
     const traceRequest = (path: string, trace: string) => {
       const span = apiserverA.tracer.adopt(`PUT ${path}`, 'server', trace, undefined);
       span?.set('http.request.method', 'PUT');
@@ -217,14 +217,14 @@ scenario(
       span?.set('noise', createHash('sha512').update(trace).digest('hex'));
       span?.end();
     };
-    const trace = apiserverA.tracer.sampledRoot();
+    const trace = apiserverA.tracer.newSampledContext();
     apiserverB.tracer.start('raft apply', 'internal', trace)?.end();
-    await settle();
+    await waitForCollection();
     traceRequest('/apis/apps/v1/deployments/web', trace);
     for (let round = 0; round < 60; round += 1) {
       for (let count = 0; count < 10; count += 1)
-        traceRequest('/apis/coordination.k8s.io/v1/leases/node-1', apiserverA.tracer.sampledRoot());
-      await settle();
+        traceRequest('/apis/coordination.k8s.io/v1/leases/node-1', apiserverA.tracer.newSampledContext());
+      await waitForCollection();
     }
     await restart();
     const traceId = trace.slice(3, 35);
@@ -242,12 +242,12 @@ scenario(
   { limits: { bytesMax: 2 ** 20, ageMaxMs: 3_600_000 } },
 );
 
-scenario(
+historyTest(
   'without an apiserver, only the administrator reads changes',
-  async ({ t, apiserverA, recordChange, settle, queryHistory }) => {
+  async ({ t, apiserverA, recordChange, waitForCollection, queryHistory }) => {
     recordChange(apiserverA, 1, { isRollout: true });
     recordChange(apiserverA, 2, { resource: 'events' });
-    await settle();
+    await waitForCollection();
     const queries = {
       changes: {},
       rollouts: {},

@@ -4,7 +4,7 @@ import type { LogResponse } from '@kubelab/history/logs';
 import type { HistoryStatus } from '@kubelab/history/status';
 import { NewerFormatError } from '@kubelab/world';
 import t from 'tap';
-import { createRunner, simulatedHistory, tlsOf } from './simulated.js';
+import { createRunner, createSimulatedHistory, tlsOf } from './simulated.js';
 
 const componentNames = ['scheduler-0', 'dns-0'];
 
@@ -12,7 +12,7 @@ const componentNames = ['scheduler-0', 'dns-0'];
  * Starts a simulated history-0 that collects from two components. `source` is the telemetry of scheduler-0.
  */
 async function setUp() {
-  const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(componentNames);
+  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(componentNames);
   const run = createRunner(simulation);
   /** Advances simulated time by this many seconds. */
   const advanceSeconds = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });
@@ -21,7 +21,7 @@ async function setUp() {
   tracer.recordStep({ kind: 'component.started', subject: 'component/dns-0', text: 'starts' });
   const history = await run(startHistory());
   await advanceSeconds(1);
-  let written = 0;
+  let writtenCount = 0;
   return {
     simulation,
     run,
@@ -32,12 +32,12 @@ async function setUp() {
     startSource: (name: string) => run(startSource(name)),
     queryHistory: <T>(...args: Parameters<typeof queryHistory>) => run(queryHistory<T>(...args)),
     writeLogLines: (count: number, padding = '') => {
-      for (const end = written + count; written < end; ) {
-        written += 1;
-        source.log.info({ number: written, padding }, 'line');
+      for (const end = writtenCount + count; writtenCount < end; ) {
+        writtenCount += 1;
+        source.log.info({ number: writtenCount, padding }, 'line');
       }
     },
-    stored: async () => {
+    readStoredLineNumbers: async () => {
       const { lines } = await run(
         queryHistory<LogResponse>('logs', { component: 'scheduler-0', limit: 10_000 }),
       );
@@ -50,10 +50,10 @@ async function setUp() {
   };
 }
 
-const upTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
+const numbersUpTo = (last: number) => Array.from({ length: last }, (_, at) => at + 1);
 
 await t.test('each line is stored once, across a partition and a restart of history-0', async (t) => {
-  const { advanceSeconds, writeLogLines, stored, setPartitioned, history, run, restartHistory, queryHistory } = await setUp();
+  const { advanceSeconds, writeLogLines, readStoredLineNumbers, setPartitioned, history, run, restartHistory, queryHistory } = await setUp();
   writeLogLines(500);
   await advanceSeconds(1);
   setPartitioned(true);
@@ -66,19 +66,19 @@ await t.test('each line is stored once, across a partition and a restart of hist
   writeLogLines(500);
   await restartHistory();
   await advanceSeconds(2);
-  t.strictSame(await stored(), upTo(1_500));
+  t.strictSame(await readStoredLineNumbers(), numbersUpTo(1_500));
   t.strictSame((await queryHistory<HistoryStatus>('status')).gaps, []);
 });
 
 await t.test('log lines that overflow a journal are counted as a gap, and no steps are lost', async (t) => {
-  const { advanceSeconds, writeLogLines, stored, setPartitioned, source, queryHistory } = await setUp();
+  const { advanceSeconds, writeLogLines, readStoredLineNumbers, setPartitioned, source, queryHistory } = await setUp();
   setPartitioned(true);
   await advanceSeconds(10);
   source.tracer.recordStep({ kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' });
   writeLogLines(3_000, 'x'.repeat(1_000));
   setPartitioned(false);
   await advanceSeconds(10);
-  const lineNumbers = await stored();
+  const lineNumbers = await readStoredLineNumbers();
   t.ok(lineNumbers.length > 500 && lineNumbers.at(-1) === 3_000, 'the newest lines are kept');
   t.match((await queryHistory<HistoryStatus>('status')).gaps, [
     { source: 'scheduler-0', lane: 'logs', count: 3_000 - lineNumbers.length },
@@ -87,7 +87,7 @@ await t.test('log lines that overflow a journal are counted as a gap, and no ste
 });
 
 await t.test('a full disk is reported; incidents are still served, and storing resumes', async (t) => {
-  const { simulation, advanceSeconds, writeLogLines, stored, history, queryHistory } = await setUp();
+  const { simulation, advanceSeconds, writeLogLines, readStoredLineNumbers, history, queryHistory } = await setUp();
   history.faults.disk = { full: true };
   writeLogLines(100);
   simulation.crash('dns-0');
@@ -102,7 +102,7 @@ await t.test('a full disk is reported; incidents are still served, and storing r
   history.faults.disk = undefined;
   await advanceSeconds(10);
   t.notMatch(await readImpact(), /disk/, 'the components have sent their records again');
-  t.strictSame(await stored(), upTo(100));
+  t.strictSame(await readStoredLineNumbers(), numbersUpTo(100));
   t.equal((await queryHistory<HistoryStatus>('status')).problem, undefined);
 });
 
@@ -111,8 +111,8 @@ await t.test('an incident stays readable under the same ID after its steps have 
   simulation.crash('dns-0');
   await advanceSeconds(15);
   const incidentBefore = await queryHistory<Incident>('incident', { id: 1 });
-  for (const batch of upTo(10)) {
-    for (const pod of upTo(400))
+  for (const batch of numbersUpTo(10)) {
+    for (const pod of numbersUpTo(400))
       source.tracer.recordStep({
         kind: 'pod.bound',
         subject: `pod/default/${batch}-${pod}`,

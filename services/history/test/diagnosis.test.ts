@@ -55,25 +55,25 @@ function listeningAt(address: string, port: number, overrides: object = {}): Par
 }
 
 t.test('a Service is broken if its pod does not listen on the port, unless traffic succeeds', async (t) => {
-  const works = /^works: [^\n]*$/;
+  const worksPattern = /^works: [^\n]*$/;
   const otherPort = listeningAt('0.0.0.0', 81);
   for (const [title, spec, evidence, expected] of [
-    ['all addresses', {}, listeningAt('::', 80), works],
-    ['the pod IP', {}, listeningAt('10.0.0.1', 80), works],
+    ['all addresses', {}, listeningAt('::', 80), worksPattern],
+    ['the pod IP', {}, listeningAt('10.0.0.1', 80), worksPattern],
     ['loopback', {}, listeningAt('::1', 80), /^broken: Pod listens only on \[::1\]:80/],
     ['another port', {}, otherPort, /^broken: Pod does not listen on port 80\/TCP; it listens on 0.0.0.0:81/],
-    ['a redirected port', {}, { ...otherPort, traffic: async () => ({ succeededMs: nowMs }) }, works],
-    ['an unused second port', { ports: [{ port: 80 }, { port: 81 }] }, otherPort, works],
-    ['a privileged port without root', {}, listeningAt('::', 61_080), works],
-    ['a sample from before readiness', {}, listeningAt('::', 81, { timeMs: 500 }), works],
-    ['a placeholder port', { clusterIP: 'None' }, otherPort, works],
-    ['a truncated sample', {}, listeningAt('::', 81, { isTruncated: true }), works],
-    ['the sample of an earlier pod', {}, listeningAt('::', 81, { uid: '0' }), works],
+    ['a redirected port', {}, { ...otherPort, traffic: async () => ({ succeededMs: nowMs }) }, worksPattern],
+    ['an unused second port', { ports: [{ port: 80 }, { port: 81 }] }, otherPort, worksPattern],
+    ['a privileged port without root', {}, listeningAt('::', 61_080), worksPattern],
+    ['a sample from before readiness', {}, listeningAt('::', 81, { timeMs: 500 }), worksPattern],
+    ['a placeholder port', { clusterIP: 'None' }, otherPort, worksPattern],
+    ['a truncated sample', {}, listeningAt('::', 81, { isTruncated: true }), worksPattern],
+    ['the sample of an earlier pod', {}, listeningAt('::', 81, { uid: '0' }), worksPattern],
     [
       'unobserved UDP',
       { ports: [{ port: 53, protocol: 'UDP' }] },
       listeningAt('::', 81, { lacksUdp: true }),
-      works,
+      worksPattern,
     ],
   ] as const) {
     t.match(await findRootCauses('Service', [createService(spec), ...backendObjects], evidence), expected, title);
@@ -86,7 +86,7 @@ t.test('a pod eviction is reported as the cause of a Service without endpoints',
 });
 
 t.test('an autoscaler is reported as the cause of zero replicas unless scaling is disabled', async (t) => {
-  const withCondition = (status: string, reason: string) =>
+  const diagnoseWithCondition = (status: string, reason: string) =>
     findRootCauses('Deployment', [
       createObject('Deployment', { spec: { replicas: 0 } }),
       createObject('HorizontalPodAutoscaler', {
@@ -94,21 +94,21 @@ t.test('an autoscaler is reported as the cause of zero replicas unless scaling i
         status: { conditions: [{ type: 'ScalingActive', status, reason, message: 'no metrics' }] },
       }),
     ]);
-  t.match(await withCondition('True', 'ValidMetricFound'), /^off: HorizontalPodAutoscaler has minReplicas 0/);
+  t.match(await diagnoseWithCondition('True', 'ValidMetricFound'), /^off: HorizontalPodAutoscaler has minReplicas 0/);
   t.match(
-    await withCondition('False', 'FailedGetExternalMetric'),
+    await diagnoseWithCondition('False', 'FailedGetExternalMetric'),
     /^broken: HorizontalPodAutoscaler .*no metrics/,
   );
-  t.equal(await withCondition('False', 'ScalingDisabled'), 'off: Deployment is scaled to 0');
+  t.equal(await diagnoseWithCondition('False', 'ScalingDisabled'), 'off: Deployment is scaled to 0');
 });
 
 t.test("a program's output matches a change if it mentions the changed name or value", async (t) => {
-  const variable = (name: string, value: string) => ({
+  const envVarChange = (name: string, value: string) => ({
     field: `spec.containers[web].env[${name}].value`,
     new: `"${value}"`,
   });
   t.ok(mentionsChange('syntax error in /etc/nginx/nginx.conf:3', { field: 'data.nginx.conf' }));
-  t.ok(mentionsChange('unknown mode "fast"', variable('SPEED', 'fast')));
-  t.notOk(mentionsChange('debug: bad address', variable('LOG_LEVEL', 'debug')));
-  t.notOk(mentionsChange('APP_PORT is invalid', variable('PORT', '80')));
+  t.ok(mentionsChange('unknown mode "fast"', envVarChange('SPEED', 'fast')));
+  t.notOk(mentionsChange('debug: bad address', envVarChange('LOG_LEVEL', 'debug')));
+  t.notOk(mentionsChange('APP_PORT is invalid', envVarChange('PORT', '80')));
 });

@@ -6,13 +6,13 @@ import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import { failureCauseOf } from '@kubelab/telemetry';
 import t from 'tap';
 import { encodeBlock } from '../src/storage/block.js';
-import { createRunner, simulatedHistory } from './simulated.js';
+import { createRunner, createSimulatedHistory } from './simulated.js';
 
 const componentNames = ['dns-0', 'dns-1', 'scheduler-0', 'endpoint-0'];
 
 async function setUp() {
   const compose = { container: 'first' };
-  const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(componentNames, { compose });
+  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(componentNames, { compose });
   const run = createRunner(simulation);
   /** Advances simulated time by this many seconds. */
   const advanceSeconds = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));

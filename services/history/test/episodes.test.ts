@@ -4,13 +4,13 @@
 import { failureCauseOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
 import { resolveLastIncident } from '../src/incidents/last-incident.js';
-import { atSecond, incidentReports, createStep, suspects } from './evidence.js';
+import { atSecond, incidentReports, createStep, causedByFailureOf } from './evidence.js';
 
 /** Returns the steps of a 3 s CPU shortage on etcd-raft-0, during which a follower loses its leader. */
 function overloadSteps(second: number, cpuLimit?: number): StepRecord[] {
   return [
     createStep(second, 'etcd-raft-0', 'machine.overloaded', { untilMs: atSecond(second + 3), cpuLimit }),
-    createStep(second + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
+    createStep(second + 2, 'etcd-raft-1', 'raft.leaderLost', causedByFailureOf('etcd-raft-0')),
     createStep(second + 3, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
   ];
 }
@@ -35,12 +35,12 @@ t.test('a container CPU limit is a failure, and not part of an overload episode'
     ['overload'],
     'a CPU limit that many components share counts as an overload',
   );
-  const unrelated = createStep(0, 'dns-0', 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 0.01 });
-  t.strictSame(originsOf([unrelated, ...overloadSteps(0).slice(1)]), ['unknown']);
+  const unrelatedThrottling = createStep(0, 'dns-0', 'machine.overloaded', { untilMs: atSecond(3), cpuLimit: 0.01 });
+  t.strictSame(originsOf([unrelatedThrottling, ...overloadSteps(0).slice(1)]), ['unknown']);
 });
 
 t.test('a failure during a CPU overload becomes a separate incident', async (t) => {
-  const starved = [
+  const starvedScheduler = [
     createStep(0, 'scheduler-0', 'machine.overloaded', { untilMs: atSecond(9) }),
     createStep(1, 'scheduler-0', 'component.silent'),
     createStep(9, 'scheduler-0', 'component.answering'),
@@ -53,9 +53,9 @@ t.test('a failure during a CPU overload becomes a separate incident', async (t) 
       targets: ['scheduler-0'],
       causes: [failureCauseOf('scheduler-0')],
     }),
-    createStep(5, 'node-1', 'container.crashed', { subject: 'pod/default/web', ...suspects('scheduler-0') }),
+    createStep(5, 'node-1', 'container.crashed', { subject: 'pod/default/web', ...causedByFailureOf('scheduler-0') }),
   ]) {
-    t.strictSame(originsOf([...starved, fault]).sort(), ['failure', 'overload'], fault.kind);
+    t.strictSame(originsOf([...starvedScheduler, fault]).sort(), ['failure', 'overload'], fault.kind);
   }
 });
 
@@ -85,7 +85,7 @@ t.test('a component that is killed again before it is ready has one incident', a
 });
 
 t.test('a dead node is an ongoing incident until its pods are replaced', async (t) => {
-  const node = { subject: 'node/node-1', ...suspects('node-1') } as const;
+  const node = { subject: 'node/node-1', ...causedByFailureOf('node-1') } as const;
   const records = [
     createStep(0, 'node-1', 'component.ended'),
     createStep(20, 'controller-manager-0', 'node.lost', node),

@@ -43,7 +43,7 @@ export function createStep(
 }
 
 /** Returns the steps of apiservers whose writes stall between two times. */
-export function stall(from: number, to: number, servers = ['apiserver-0', 'apiserver-1']): StepRecord[] {
+export function apiStall(from: number, to: number, servers = ['apiserver-0', 'apiserver-1']): StepRecord[] {
   return servers.flatMap((server) => [
     createStep(from, server, 'api.stalled', { subject: `api/${server}/writes`, earliestMs: atSecond(from - 1) }),
     createStep(to, server, 'api.served', { subject: `api/${server}/writes` }),
@@ -51,7 +51,7 @@ export function stall(from: number, to: number, servers = ['apiserver-0', 'apise
 }
 
 /** Returns the step fields that name the failures of these components as inferred causes. */
-export const suspects = (...names: string[]) => ({
+export const causedByFailureOf = (...names: string[]) => ({
   causes: names.map((name) => ({ ...failureCauseOf(name), inferred: true }) as const),
 });
 

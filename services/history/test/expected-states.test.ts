@@ -20,10 +20,10 @@ const createObject = (kind: string, fields: object): KubeObject => ({
   metadata,
   ...fields,
 });
-const workload = (kind: string, spec: object, status: object = {}) =>
+const createWorkload = (kind: string, spec: object, status: object = {}) =>
   createObject(kind, { spec: { template: { metadata: { labels } }, ...spec }, status });
 const service = createObject('Service', { spec: { selector: labels, ports: [] } });
-const statefulSet = workload('StatefulSet', { replicas: 2 });
+const statefulSet = createWorkload('StatefulSet', { replicas: 2 });
 
 /** Returns a pod whose only container has run since the pod was created, but is not ready. */
 function createUnreadyPod(name: string, ageSeconds: number, overrides: { container?: object; status?: object } = {}) {
@@ -46,7 +46,7 @@ function createUnreadyPod(name: string, ageSeconds: number, overrides: { contain
 }
 
 const node = createObject('Node', { status: { conditions: [{ type: 'Ready', status: 'True' }] } });
-const warning = (message: string) =>
+const createProbeEvent = (message: string) =>
   createObject('Event', { involvedObject: { uid: 'a' }, reason: 'Unhealthy', message });
 
 async function findingOf(kind: Target['kind'], objects: readonly KubeObject[], traffic: Traffic = {}) {
@@ -67,7 +67,7 @@ t.test('a state that the spec asks for is explained, but is not a problem', asyn
     ['DaemonSet', {}, { desiredNumberScheduled: 0 }, 'matches no node'],
     ['StatefulSet', partition, { readyReplicas: 2, updatedReplicas: 1 }, 'its partition excludes'],
   ] as const) {
-    const finding = await findingOf(kind, [workload(kind, spec, status)]);
+    const finding = await findingOf(kind, [createWorkload(kind, spec, status)]);
     t.match(finding, { state: 'off', links: [{ text }] }, `${kind} ${text}`);
     t.notOk(isProblem(finding));
   }
@@ -76,7 +76,7 @@ t.test('a state that the spec asks for is explained, but is not a problem', asyn
 
 t.test('a starting workload is not a problem until a pod restarts or stays unready too long', async (t) => {
   const container = { startupProbe: {} };
-  const [startup, readiness] = [warning('Startup probe failed'), warning('Readiness probe failed')];
+  const [startup, readiness] = [createProbeEvent('Startup probe failed'), createProbeEvent('Readiness probe failed')];
   for (const [title, objects, expected] of [
     ['a new container', [createUnreadyPod('a', 5)], false],
     ['a failing readiness probe at first', [createUnreadyPod('a', 20), readiness], false],
@@ -91,15 +91,15 @@ t.test('a starting workload is not a problem until a pod restarts or stays unrea
 });
 
 t.test('scaling to zero is a problem for the Service, and for a workload with recent traffic', async (t) => {
-  const objects = [workload('Deployment', { replicas: 0 }), service];
+  const objects = [createWorkload('Deployment', { replicas: 0 }), service];
   t.ok(isProblem(await findingOf('Service', objects)));
   t.ok(isProblem(await findingOf('Deployment', objects, { succeededMs: nowMs - 5_000 })));
   t.notOk(isProblem(await findingOf('Deployment', objects, { succeededMs: nowMs - 300_000 })));
 });
 
 t.test('a Service that waits for pods is an incident as soon as its clients are affected', async (t) => {
-  const starting = await findingOf('Service', [service, statefulSet, createUnreadyPod('a', 2)]);
-  const stuck = await findingOf('Service', [service, statefulSet, createUnreadyPod('a', 100)]);
+  const startingFinding = await findingOf('Service', [service, statefulSet, createUnreadyPod('a', 2)]);
+  const stuckFinding = await findingOf('Service', [service, statefulSet, createUnreadyPod('a', 100)]);
   const isReported = (
     finding: Finding,
     secondsSinceLoss: number,
@@ -118,30 +118,30 @@ t.test('a Service that waits for pods is an incident as soon as its clients are 
     };
     return detectOutage(finding, { ...context, ...overrides })?.sinceMs === endpointsLostAtMs;
   };
-  const steady = (lostMs: number) => ({ succeededMs: lostMs });
+  const steadyTraffic = (lostMs: number) => ({ succeededMs: lostMs });
   const refusedTraffic = (lostMs: number) => ({ failures: { count: 9, denied: 0, fromMs: lostMs, toMs: nowMs } });
-  const failingTraffic = (lostMs: number) => ({ ...steady(lostMs), ...refusedTraffic(lostMs) });
-  t.ok(isReported(stuck, 3, failingTraffic));
-  t.notOk(isReported(starting, 8, failingTraffic), 'a normal replacement');
-  t.ok(isReported(starting, 11, failingTraffic));
+  const failingTraffic = (lostMs: number) => ({ ...steadyTraffic(lostMs), ...refusedTraffic(lostMs) });
+  t.ok(isReported(stuckFinding, 3, failingTraffic));
+  t.notOk(isReported(startingFinding, 8, failingTraffic), 'a normal replacement');
+  t.ok(isReported(startingFinding, 11, failingTraffic));
   t.ok(
-    isReported(starting, 11, steady),
+    isReported(startingFinding, 11, steadyTraffic),
     'earlier traffic is enough, because refused connections may go uncounted',
   );
   t.notOk(
-    isReported(starting, 30, () => steady(nowMs)),
+    isReported(startingFinding, 30, () => steadyTraffic(nowMs)),
     'a terminating pod is still serving',
   );
   t.notOk(
-    isReported(starting, 30, refusedTraffic),
+    isReported(startingFinding, 30, refusedTraffic),
     'the Service has had no successful connection since the cluster started',
   );
-  t.notOk(isReported(starting, 30, failingTraffic, { followsFault: true }), 'the fault has its own incident');
+  t.notOk(isReported(startingFinding, 30, failingTraffic, { followsFault: true }), 'the fault has its own incident');
   t.notOk(
-    isReported(stuck, 30, () => ({})),
+    isReported(stuckFinding, 30, () => ({})),
     'no clients',
   );
-  t.ok(isReported(stuck, 61, () => ({})));
+  t.ok(isReported(stuckFinding, 61, () => ({})));
 });
 
 t.test('after history-0 restarts, an old change is not blamed for failing connections', async (t) => {

@@ -6,7 +6,7 @@ import { createSimulation } from '@kubelab/world';
 import { pointsIn } from '../src/incidents/availability/readiness.js';
 import type { Evidence } from '../src/incidents/model/evidence.js';
 import { covers } from '../src/incidents/model/spans.js';
-import { atSecond, components, stall, createStep, suspects } from './evidence.js';
+import { atSecond, components, apiStall, createStep, causedByFailureOf } from './evidence.js';
 
 /** Returns the trace steps of a failure that begins at the given second. */
 type Failure = (second: number) => StepRecord[];
@@ -26,12 +26,12 @@ export const lastingFailures: Readonly<Record<string, Failure>> = {
   'a dead member': (second) => [createStep(second, 'etcd-raft-0', 'component.ended')],
   'a paused member': (second) => [
     createStep(second, 'etcd-raft-0', 'component.silent'),
-    ...stall(second, second + 2),
+    ...apiStall(second, second + 2),
   ],
   'a member that died during another failure': (second) => [
     ...restartSteps('etcd-raft-1', second - 1),
     createStep(second, 'etcd-raft-0', 'component.ended'),
-    ...stall(second, second + 2),
+    ...apiStall(second, second + 2),
   ],
   'a dead node': (second) => ['node-1', 'kube-proxy-1'].map((name) => createStep(second, name, 'component.ended')),
   'an active fault': (second) => [
@@ -50,9 +50,9 @@ const briefFailures: readonly Failure[] = [
   ],
   (second) => [
     ...restartSteps('etcd-raft-1', second),
-    createStep(second + 0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-1')),
+    createStep(second + 0.1, 'etcd-raft-2', 'raft.leaderLost', causedByFailureOf('etcd-raft-1')),
     createStep(second + 2.5, 'etcd-raft-2', 'raft.committed', { subject: `term/${second}` }),
-    ...stall(second + 0.1, second + 2.6),
+    ...apiStall(second + 0.1, second + 2.6),
   ],
   (second) => restartSteps('apiserver-1', second),
   (second) => restartSteps('kube-proxy-2', second),
@@ -69,7 +69,7 @@ export interface Schedule {
   /** Sorted by `arrivalMs`. */
   readonly arrivals: readonly { readonly arrivalMs: number; readonly record: StepRecord }[];
   /** Returns the evidence other than steps for a period. */
-  surroundings(period: { sinceMs: number; untilMs: number }): Omit<Evidence, 'records' | 'nowMs'>;
+  clusterEvidence(period: { sinceMs: number; untilMs: number }): Omit<Evidence, 'records' | 'nowMs'>;
 }
 
 /**
@@ -103,7 +103,7 @@ export function randomSchedule(
     arrivals: records
       .map((record) => ({ record, arrivalMs: (record.untilMs ?? record.timeMs) + randomDelayMs() }))
       .sort((a, b) => a.arrivalMs - b.arrivalMs),
-    surroundings: clusterEvidenceFrom({
+    clusterEvidence: clusterEvidenceFrom({
       components,
       isCompose: true,
       services: [{ service: 'default/web', endpoints, connections }],
@@ -117,10 +117,10 @@ export function recordedSchedule(evidence: Evidence): Schedule {
     arrivalMs = Math.max(arrivalMs, record.timeMs);
     return { record, arrivalMs };
   });
-  return { startSeconds: [], arrivals, surroundings: clusterEvidenceFrom(evidence) };
+  return { startSeconds: [], arrivals, clusterEvidence: clusterEvidenceFrom(evidence) };
 }
 
-function clusterEvidenceFrom(fullEvidence: Omit<Evidence, 'records' | 'nowMs'>): Schedule['surroundings'] {
+function clusterEvidenceFrom(fullEvidence: Omit<Evidence, 'records' | 'nowMs'>): Schedule['clusterEvidence'] {
   return ({ sinceMs, untilMs }) => {
     const period = { fromMs: sinceMs, toMs: untilMs };
     const samplesIn = (samples: readonly ConnectionCount[] = []) =>

@@ -5,8 +5,8 @@ import { renderIncidentHtml } from '@kubelab/history/incident-file';
 import { summaryOf } from '@kubelab/history/incident-summary';
 import { failureCauseOf, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, incidentReports, stall, createStep } from './evidence.js';
-import { traffic } from './traffic.js';
+import { atSecond, components, incidentReports, apiStall, createStep } from './evidence.js';
+import { createTraffic } from './traffic.js';
 
 /** Returns a Service with one ready pod, NAME-N, on node-N for each N in `nodes`. */
 function createService(
@@ -41,16 +41,16 @@ const outageSteps = (name: string, seconds: number) => [
   createStep(seconds - 1, name, 'component.started'),
   createStep(seconds, name, 'component.ready'),
 ];
-const failingTraffic = (from: number, to: number) => ({ connections: traffic(from, to, { failed: 1 }) });
+const failingTraffic = (from: number, to: number) => ({ connections: createTraffic(from, to, { failed: 1 }) });
 const wholeNode1 = { targets: ['node-1'], includesPods: true };
 
 t.test('the impact has one line for each Service, worst first, and the caveats come last', async (t) => {
   const endpoints = [2, 1].map((ready, index) => ({ timeMs: atSecond(10 * index - 5), ready }));
   const incident = firstReport(faultSteps({}), [
-    createService('fine', [1], { connections: traffic(-5, 40) }),
+    createService('fine', [1], { connections: createTraffic(-5, 40) }),
     createService('idle', [1, 2]),
     createService('halved', [1, 2], { endpoints }),
-    createService('short', [1], { connections: traffic(0, 5, { failed: 100 }) }),
+    createService('short', [1], { connections: createTraffic(0, 5, { failed: 100 }) }),
     createService('long', [1], failingTraffic(0, 20)),
   ]);
   t.strictSame(incident.impact, [
@@ -93,7 +93,7 @@ t.test('inference rules are shown only in the report with all steps', async (t) 
 });
 
 t.test('a lossy link is named, and its impact is unknown', async (t) => {
-  const services = [createService('db', [1], { connections: traffic(-5, 40) })];
+  const services = [createService('db', [1], { connections: createTraffic(-5, 40) })];
   t.match(firstReport(faultSteps({ pods: ['default/db-1'] }), services).impact, [
     'but the fault disrupted the network of the pod; the impact on clients is unknown.',
   ]);
@@ -136,7 +136,7 @@ t.test('after a restart, an outage lasts until connections can succeed', async (
   t.equal(firstReport(podReadySteps, webService()).recoveredMs, atSecond(70));
   t.equal(firstReport(podReadySteps, webService(failingTraffic(51, 80))).recoveredMs, atSecond(80), 'the pod listens later');
   t.equal(
-    firstReport(podReadySteps, webService({ connections: traffic(60, 80) })).recoveredMs,
+    firstReport(podReadySteps, webService({ connections: createTraffic(60, 80) })).recoveredMs,
     atSecond(60),
     'the pod listens earlier',
   );
@@ -194,42 +194,42 @@ t.test('the report advises replacing, not restarting, an etcd member that lost i
 });
 
 t.test('a component that returns long after the recovery is mentioned', async (t) => {
-  t.match(firstReport([...outageSteps('etcd-raft-0', 58), ...stall(0, 2)]), {
+  t.match(firstReport([...outageSteps('etcd-raft-0', 58), ...apiStall(0, 2)]), {
     recoveredMs: atSecond(2),
     notes: ['etcd-raft-0 was ready again after 58.0 s.'],
   });
 });
 
 t.test('a pending operation is not counted as failed', async (t) => {
-  const observations = traffic(0, 5, { method: 'client', failed: 1, stalled: 1 });
+  const observations = createTraffic(0, 5, { method: 'client', failed: 1, stalled: 1 });
   t.match(firstReport(faultSteps({}), [createService('db', [1], { observations })]).impact, ['5.0 s: the client stalled.']);
 });
 
 t.test('an incident that overlaps a cluster crash does not say that endpoints stayed ready', async (t) => {
   const services = [createService('idle', [2]), createService('remote', [2], failingTraffic(0, 10))];
-  const withCrashAt = (second: number) => {
+  const readyLinesWithCrashAt = (second: number) => {
     const crash = createStep(second, 'the cluster', 'cluster.ended', { subject: 'cluster/all', untilMs: atSecond(99) });
     return firstReport([...faultSteps(wholeNode1), crash], services).impact.filter((line) => line.includes('stayed ready'));
   };
-  t.strictSame(withCrashAt(20), []);
-  t.equal(withCrashAt(60).length, 2, 'a later crash changes nothing');
+  t.strictSame(readyLinesWithCrashAt(20), []);
+  t.equal(readyLinesWithCrashAt(60).length, 2, 'a later crash changes nothing');
 });
 
 const commandStep = (second: number, action: string, name: string, overrides: Partial<StepRecord> = {}) =>
   createStep(second, 'supervisor', 'command.given', { subject: `command/${action}`, targets: [name], ...overrides });
-const stop = (second: number, name: string) => [
+const stopSteps = (second: number, name: string) => [
   commandStep(second, 'stop', name),
   createStep(second + 0.1, name, 'component.ended', { causes: [failureCauseOf(name)] }),
 ];
 
 t.test('a command with several targets is one incident', async (t) => {
-  const stops = (gap: number) => [...stop(0, 'apiserver-0'), ...stop(gap, 'apiserver-1')];
-  t.match(firstReport(stops(0.01)), {
+  const stopBothApiservers = (gap: number) => [...stopSteps(0, 'apiserver-0'), ...stopSteps(gap, 'apiserver-1')];
+  t.match(firstReport(stopBothApiservers(0.01)), {
     title: 'apiserver-0 and apiserver-1 were stopped',
     state: 'ongoing',
     impact: [/^API reads and writes stalled for .* so far\.$/],
   });
-  t.equal(incidentReports(stops(3)).length, 2);
+  t.equal(incidentReports(stopBothApiservers(3)).length, 2);
 });
 
 t.test('a fault that freezes the pods of a stopped kubelet does not pause the kubelet', async (t) => {
@@ -238,7 +238,7 @@ t.test('a fault that freezes the pods of a stopped kubelet does not pause the ku
     commandStep(10.1, 'pause', 'node-1', { ...wholeNode1, causes: [{ kind: 'fault.injected', subject: 'fault/f2' }] }),
   ];
   const openConditionsAfter = (...records: StepRecord[]) =>
-    incidentReports([...stop(0, 'node-1'), ...records, ...freeze]).at(-1)?.open;
+    incidentReports([...stopSteps(0, 'node-1'), ...records, ...freeze]).at(-1)?.open;
   t.strictSame(openConditionsAfter(), ['fault f2 is active']);
   t.strictSame(openConditionsAfter(createStep(9, 'node-1', 'component.started')), ['fault f2 is active', 'node-1 is paused']);
 });

@@ -1,12 +1,12 @@
 import { freshnessWarnings } from '@kubelab/history/freshness';
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import t from 'tap';
-import { suspects } from './evidence.js';
-import { createRunner, simulatedHistory } from './simulated.js';
+import { causedByFailureOf } from './evidence.js';
+import { createRunner, createSimulatedHistory } from './simulated.js';
 
 async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
   const options = { dataDirectory: '/data', limits: { bytesMax, ageMaxMs } };
-  const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(['scheduler-0'], options);
+  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(['scheduler-0'], options);
   const run = createRunner(simulation);
   /** Advances simulated time by this many seconds. */
   const advanceSeconds = (seconds: number) => run(simulation.world('reader').timers.sleep(seconds * 1_000));
@@ -24,24 +24,24 @@ async function setUp(ageMaxMs = 3_600_000, bytesMax = 64 * 2 ** 20) {
       await advanceSeconds(4);
     },
     listIncidents: () => run(queryHistory<IncidentList>('incidents')),
-    show: (id: number) => run(queryHistory<Incident>('incident', { id })),
+    getIncident: (id: number) => run(queryHistory<Incident>('incident', { id })),
   };
 }
 
 const crashStep = { kind: 'container.crashed', subject: 'pod/default/web', text: 'finds a crash' } as const;
 
 await t.test('an incident keeps its ID if history-0 crashes right after returning it', async (t) => {
-  const { advanceSeconds, tracer, show, crashAndRestart } = await setUp();
+  const { advanceSeconds, tracer, getIncident, crashAndRestart } = await setUp();
   tracer.recordStep(crashStep);
   await advanceSeconds(0.1);
-  const { title } = await show(1);
+  const { title } = await getIncident(1);
   tracer.recordStep({ ...crashStep, subject: 'pod/default/earlier', timeMs: tracer.nowMs() - 500 });
   await crashAndRestart();
-  t.equal((await show(1)).title, title);
+  t.equal((await getIncident(1)).title, title);
 });
 
 await t.test('incident IDs stay valid across a merge, a history-0 restart and a split', async (t) => {
-  const { advanceSeconds, tracer, show, listIncidents, crashAndRestart } = await setUp();
+  const { advanceSeconds, tracer, getIncident, listIncidents, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs();
   tracer.recordStep(crashStep);
   await advanceSeconds(10);
@@ -56,33 +56,33 @@ await t.test('incident IDs stay valid across a merge, a history-0 restart and a 
     [1],
   );
   await crashAndRestart();
-  t.match(await show(2), { id: 1, requestedId: 2, title: 'kills pods' });
+  t.match(await getIncident(2), { id: 1, requestedId: 2, title: 'kills pods' });
   // The fault turns out to have ended before the second crash, so that crash is a separate incident again.
   tracer.recordStep({ kind: 'fault.healed', ...fault, timeMs: timeMs + 1_000 });
   await advanceSeconds(1);
   t.match(
-    [await show(1), await show(2)],
+    [await getIncident(1), await getIncident(2)],
     [{ title: 'kills pods' }, { id: 2, title: 'pod default/db crashed' }],
   );
 });
 
 await t.test('a withdrawn incident is not listed, but can still be read by its ID', async (t) => {
-  const { advanceSeconds, tracer, show, listIncidents, crashAndRestart } = await setUp();
+  const { advanceSeconds, tracer, getIncident, listIncidents, crashAndRestart } = await setUp();
   const timeMs = tracer.nowMs() - 100;
   tracer.recordStep({
     kind: 'lease.holderLost',
     subject: 'lease/s',
     text: 'misses the holder',
-    ...suspects('scheduler-1'),
+    ...causedByFailureOf('scheduler-1'),
   });
   await advanceSeconds(1);
-  t.equal((await show(1)).state, 'ongoing');
+  t.equal((await getIncident(1)).state, 'ongoing');
   // This late step shows that the scheduler had just started, when an expired Lease is normal.
   tracer.recordStep({ kind: 'component.started', subject: 'component/scheduler-0', text: 'starts', timeMs });
   await advanceSeconds(11);
   t.strictSame((await listIncidents()).incidents, []);
   await crashAndRestart();
-  t.match(await show(1), { isWithdrawn: true, stepCount: 1, notes: [/was not an incident/] });
+  t.match(await getIncident(1), { isWithdrawn: true, stepCount: 1, notes: [/was not an incident/] });
 });
 
 await t.test('an expired incident does not return under a new ID', async (t) => {
@@ -130,15 +130,15 @@ await t.test('with a slow disk, history-0 responds within a second and reports t
 });
 
 await t.test('reports that were rebuilt after data loss are marked as partial', async (t) => {
-  const { advanceSeconds, tracer, listIncidents, show, crashAndRestart } = await setUp();
+  const { advanceSeconds, tracer, listIncidents, getIncident, crashAndRestart } = await setUp();
   tracer.recordStep(crashStep);
   await advanceSeconds(20);
   await crashAndRestart('/empty');
   tracer.recordStep({ ...crashStep, subject: 'pod/default/db' });
   await advanceSeconds(1);
   await crashAndRestart('/empty');
-  t.match(await show(1), { isPartial: true, freshness: { incomplete: [{ reason: 'data-lost' }] } });
-  t.strictSame((await show(2)).freshness?.incomplete, []);
+  t.match(await getIncident(1), { isPartial: true, freshness: { incomplete: [{ reason: 'data-lost' }] } });
+  t.strictSame((await getIncident(2)).freshness?.incomplete, []);
   t.match(freshnessWarnings((await listIncidents()).freshness), [/empty data directory/]);
 });
 

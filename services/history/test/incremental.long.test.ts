@@ -11,13 +11,13 @@ import { effectiveFromMs, IncidentTracker } from '../src/incidents/updates/track
 import { atSecond, components, createStep } from './evidence.js';
 import { lastingFailures, randomSchedule, recordedSchedule, type Schedule } from './failure-schedule.js';
 
-const seeds = Number(process.env.KUBELAB_INCREMENTAL_SEEDS ?? 1);
+const seedCount = Number(process.env.KUBELAB_INCREMENTAL_SEEDS ?? 1);
 
 const jsonOf = (incidents: readonly ExplainedIncident[]): string[] =>
   incidents.map(({ incident }) => `${incident.startMs} ${JSON.stringify(incident, null, 1)}`).sort();
 
 /** Feeds a schedule's records to an `IncidentTracker` at their arrival times. */
-function createReplay({ arrivals, surroundings }: Schedule) {
+function createReplay({ arrivals, clusterEvidence }: Schedule) {
   const records: StepRecord[] = [];
   let incidents: ExplainedIncident[] = [];
   const quietAtMs = Math.min(...arrivals.map(({ record }) => record.timeMs)) - 10_000;
@@ -25,7 +25,7 @@ function createReplay({ arrivals, surroundings }: Schedule) {
   let pauseCount = 0;
   const tracker = new IncidentTracker({
     readRecords: async (sinceMs) => records.filter(({ timeMs }) => timeMs >= sinceMs),
-    surroundings: async (period) => surroundings(period),
+    loadClusterEvidence: async (period) => clusterEvidence(period),
     pause: async () => {
       pauseCount += 1;
     },
@@ -46,7 +46,7 @@ function createReplay({ arrivals, surroundings }: Schedule) {
     },
     incidents: () => incidents.map(({ incident }) => incident),
     incrementalReports: () => jsonOf(incidents),
-    fullRebuildReports: () => jsonOf(explain({ ...surroundings({ sinceMs: 0, untilMs: nowMs }), records, nowMs })),
+    fullRebuildReports: () => jsonOf(explain({ ...clusterEvidence({ sinceMs: 0, untilMs: nowMs }), records, nowMs })),
     pauseCount: () => pauseCount,
   };
 }
@@ -71,7 +71,7 @@ for (const [index, [name, lastingFailure]] of Object.entries(lastingFailures).en
   });
 
   t.test(`with ${name} and late records, updates equal a full rebuild`, async (t) => {
-    for (let seed = index * seeds; seed < (index + 1) * seeds; seed += 1) {
+    for (let seed = index * seedCount; seed < (index + 1) * seedCount; seed += 1) {
       const replay = createReplay(randomSchedule(lastingFailure, { seed, count: 25, lateShare: 0.05 }));
       for (let second = 20; second <= 800; second += 20) {
         await replay.updateAt(second);

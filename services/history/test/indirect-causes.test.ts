@@ -17,25 +17,25 @@ const port = { port: 80, targetPort: 8_080 };
 const service: Service = { apiVersion: 'v1', kind: 'Service', metadata, spec: { ports: [port] } };
 const failingTraffic = { succeededMs: changedAtMs, failures: { count: 90, denied: 0, fromMs: 101_000, toMs: nowMs } };
 
-const timestamp = (timeMs: number) => new Date(timeMs).toISOString();
+const toTimestamp = (timeMs: number) => new Date(timeMs).toISOString();
 const changedFieldsOf = (finding: Finding | undefined) => finding?.changes.flatMap(formatFieldChanges);
 
 function createReadyPod(createdMs: number): Pod {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
-    metadata: { ...metadata, creationTimestamp: timestamp(createdMs) },
+    metadata: { ...metadata, creationTimestamp: toTimestamp(createdMs) },
     spec: { containers: [{ name: 'main', envFrom: [{ configMapRef: { name: 'web' } }] }] },
     status: {
       phase: 'Running',
       podIP: '10.0.0.2',
       podIPs: [{ ip: '10.0.0.2' }],
-      conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: timestamp(createdMs) }],
+      conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: toTimestamp(createdMs) }],
     },
   };
 }
 
-function sliceOf(
+function createSlice(
   { metadata: { name, namespace = '' } }: Service,
   ports: EndpointSlice['ports'],
 ): EndpointSlice {
@@ -50,7 +50,7 @@ function sliceOf(
 }
 
 /** A policy denies all egress at `changedAtMs`, and the pod's last DNS query is denied at `queryMs`. */
-function withoutDns(options: { createdMs: number; queryMs: number; succeededMs?: number }): Evidence {
+function deniedDnsEvidence(options: { createdMs: number; queryMs: number; succeededMs?: number }): Evidence {
   const dns = { ...service, metadata: { namespace: 'kube-system', name: 'kube-dns' } };
   const policy: NetworkPolicy = {
     apiVersion: 'networking.k8s.io/v1',
@@ -58,7 +58,7 @@ function withoutDns(options: { createdMs: number; queryMs: number; succeededMs?:
     metadata,
     spec: { podSelector: {}, policyTypes: ['Egress'] },
   };
-  const objects = [createReadyPod(options.createdMs), policy, dns, sliceOf(dns, [{ port: 53, protocol: 'UDP' }])];
+  const objects = [createReadyPod(options.createdMs), policy, dns, createSlice(dns, [{ port: 53, protocol: 'UDP' }])];
   return createFakeEvidence(objects, {
     nowMs,
     edits: createEditQuery(editsOf([changedAtMs, policy])),
@@ -84,16 +84,16 @@ async function findPodOutages(evidence: Evidence): Promise<{ title: string; sinc
 }
 
 t.test('a policy that cuts off a pod from DNS is an outage', async (t) => {
-  t.strictSame(await findPodOutages(withoutDns({ createdMs: 0, queryMs: nowMs })), [
+  t.strictSame(await findPodOutages(deniedDnsEvidence({ createdMs: 0, queryMs: nowMs })), [
     { title: 'Pod shop/web cannot resolve names', sinceMs: changedAtMs },
   ]);
   t.strictSame(
-    await findPodOutages(withoutDns({ createdMs: changedAtMs, queryMs: nowMs })),
+    await findPodOutages(deniedDnsEvidence({ createdMs: changedAtMs, queryMs: nowMs })),
     [],
     'no outage for a pod created together with the policy',
   );
   t.strictSame(
-    await findPodOutages(withoutDns({ createdMs: 0, queryMs: changedAtMs + 100 })),
+    await findPodOutages(deniedDnsEvidence({ createdMs: 0, queryMs: changedAtMs + 100 })),
     [],
     'no outage for a single denied query right after the change',
   );
@@ -101,7 +101,7 @@ t.test('a policy that cuts off a pod from DNS is an outage', async (t) => {
 
 t.test("denied DNS queries explain a Service's lost traffic only if the two coincide", async (t) => {
   const diagnoseAfter = (succeededMs: number) =>
-    diagnoseLostClients(withoutDns({ createdMs: 0, queryMs: nowMs, succeededMs }), service);
+    diagnoseLostClients(deniedDnsEvidence({ createdMs: 0, queryMs: nowMs, succeededMs }), service);
   t.match(await diagnoseAfter(changedAtMs), { state: 'doubtful', changes: [{ kind: 'NetworkPolicy' }] });
   t.equal(await diagnoseAfter(nowMs), undefined);
   t.equal(await diagnoseAfter(1_000), undefined);
@@ -152,9 +152,9 @@ t.test('a ConfigMap is blamed for the port on which a pod listens', async (t) =>
 });
 
 t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is not', async (t) => {
-  const slice = (number: number) => sliceOf(service, [{ name: 'http', port: number }]);
-  const edits = editsOf([0, slice(8_080)], [changedAtMs, slice(8_008)], [nowMs, slice(8_080)]);
-  const evidence = createFakeEvidence([slice(8_080)], {
+  const sliceWithPort = (number: number) => createSlice(service, [{ name: 'http', port: number }]);
+  const edits = editsOf([0, sliceWithPort(8_080)], [changedAtMs, sliceWithPort(8_008)], [nowMs, sliceWithPort(8_080)]);
+  const evidence = createFakeEvidence([sliceWithPort(8_080)], {
     nowMs,
     edits: createEditQuery(edits),
     traffic: async () => failingTraffic,
@@ -164,7 +164,7 @@ t.test('a wrong port in a manual EndpointSlice is blamed, and its correction is 
 });
 
 t.test('a running init container is named, even if it is reported as ready', async (t) => {
-  const state = { running: { startedAt: timestamp(changedAtMs) } };
+  const state = { running: { startedAt: toTimestamp(changedAtMs) } };
   const pod: Pod = {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -189,7 +189,7 @@ t.test('a running init container is named, even if it is reported as ready', asy
 
 t.test('a pod without DNS cannot reach a Service, unless it connects by address', async (t) => {
   const stateOf = async (queryMs: number, succeededMs: number) =>
-    (await diagnoseNameLookup(withoutDns({ createdMs: 0, queryMs, succeededMs }), createReadyPod(0), 'shop/db'))
+    (await diagnoseNameLookup(deniedDnsEvidence({ createdMs: 0, queryMs, succeededMs }), createReadyPod(0), 'shop/db'))
       ?.state;
   t.equal(await stateOf(nowMs, nowMs), 'broken', 'only other clients are served');
   t.equal(await stateOf(0, changedAtMs), 'broken', 'no connection has succeeded since the policy was created');

@@ -3,18 +3,18 @@
 
 import { failureCauseOf, type StepKind, type StepRecord } from '@kubelab/telemetry';
 import t from 'tap';
-import { atSecond, components, etcdMembers, incidentReports, stall, createStep, suspects } from './evidence.js';
+import { atSecond, components, etcdMembers, incidentReports, apiStall, createStep, causedByFailureOf } from './evidence.js';
 
 /** The etcd leader exits at second 0, and API writes resume at second 6. */
 const failoverSteps = [
   createStep(0, 'etcd-raft-0', 'component.ended'),
   createStep(0.1, 'etcd-raft-1', 'raft.leaderLost', { causes: [failureCauseOf('etcd-raft-0')] }),
   createStep(5, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
-  ...stall(0.5, 6),
+  ...apiStall(0.5, 6),
 ];
 
 t.test('an election long after a kill is a separate incident with an unknown cause', async (t) => {
-  const laterElection = [createStep(59, 'etcd-raft-1', 'raft.steppedDown', suspects(...etcdMembers)), ...stall(58, 62)];
+  const laterElection = [createStep(59, 'etcd-raft-1', 'raft.steppedDown', causedByFailureOf(...etcdMembers)), ...apiStall(58, 62)];
   t.match(incidentReports([...failoverSteps, ...laterElection]), [
     {
       recoveredMs: atSecond(6),
@@ -30,8 +30,8 @@ t.test('a partition just after the restart of a killed leader is a separate inci
     ...failoverSteps,
     createStep(7, 'etcd-raft-0', 'component.ready'),
     createStep(8, 'chaos-0', 'fault.injected', { subject: 'fault/f1', targets: etcdMembers }),
-    createStep(9, 'etcd-raft-1', 'raft.steppedDown', suspects(...etcdMembers)),
-    ...stall(8.2, 11),
+    createStep(9, 'etcd-raft-1', 'raft.steppedDown', causedByFailureOf(...etcdMembers)),
+    ...apiStall(8.2, 11),
   ]);
   t.match(incidents, [
     { recoveredMs: atSecond(6), stepCount: 4 },
@@ -43,7 +43,7 @@ t.test('symptoms on a machine that is short of CPU time form one CPU shortage in
   const incidents = incidentReports(
     [0, 30, 60].flatMap((seconds) => [
       createStep(seconds, 'etcd-raft-0', 'machine.overloaded', { untilMs: atSecond(seconds + 3) }),
-      createStep(seconds + 2, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
+      createStep(seconds + 2, 'etcd-raft-1', 'raft.leaderLost', causedByFailureOf('etcd-raft-0')),
       createStep(seconds + 3, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
     ]),
   );
@@ -59,12 +59,12 @@ t.test('symptoms on a machine that is short of CPU time form one CPU shortage in
 });
 
 t.test('a machine failure is one incident, however its components were detected as down', async (t) => {
-  const unresponsive = [createStep(0, 'node-1', 'component.silent'), createStep(1, 'kube-proxy-1', 'component.silent')];
-  t.match(incidentReports(unresponsive), [
+  const silentSteps = [createStep(0, 'node-1', 'component.silent'), createStep(1, 'kube-proxy-1', 'component.silent')];
+  t.match(incidentReports(silentSteps), [
     { title: /^machine-1 stopped responding/, effect: { failure: /the reason is unknown/ } },
   ]);
   for (const records of [
-    [...unresponsive, createStep(60, 'node-1', 'component.ended'), createStep(61, 'kube-proxy-1', 'component.ended')],
+    [...silentSteps, createStep(60, 'node-1', 'component.ended'), createStep(61, 'kube-proxy-1', 'component.ended')],
     [createStep(0, 'kube-proxy-1', 'component.ended'), createStep(1, 'node-1', 'component.silent')],
   ]) {
     const incidents = incidentReports(records);
@@ -124,7 +124,7 @@ t.test('the API is down without its endpoint, but not without one of its apiserv
     /^API writes stalled through apiserver-0 for 4\.0 s\./,
   );
   t.match(
-    impactText(...stall(0, 20)),
+    impactText(...apiStall(0, 20)),
     /^API writes stalled for 20\.0 s/,
     'a long stall is an incident even without a known failure',
   );
@@ -133,8 +133,8 @@ t.test('the API is down without its endpoint, but not without one of its apiserv
 t.test('an apiserver that recovers later, and a list that hangs, are reported too', async (t) => {
   const [incident] = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.stalled', { untilMs: atSecond(9) }),
-    ...stall(0.1, 1.8, ['apiserver-0']),
-    ...stall(0.8, 2.9, ['apiserver-1']),
+    ...apiStall(0.1, 1.8, ['apiserver-0']),
+    ...apiStall(0.8, 2.9, ['apiserver-1']),
     createStep(1, 'apiserver-0', 'api.hung', { subject: 'api/apiserver-0/reads', untilMs: atSecond(4) }),
   ]);
   t.match(
@@ -147,7 +147,7 @@ t.test('briefly following a paused leader due to buffered messages opens no seco
   const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.stalled', { untilMs: atSecond(4) }),
     createStep(1, 'etcd-raft-2', 'raft.followed', { subject: 'term/3' }),
-    createStep(2, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0')),
+    createStep(2, 'etcd-raft-2', 'raft.leaderLost', causedByFailureOf('etcd-raft-0')),
   ]);
   t.equal(incidents.length, 1);
 });
@@ -166,7 +166,7 @@ t.test('connections that fail just before a node failure is detected belong to i
 t.test('a busy machine is not blamed while a pause may still be detected', async (t) => {
   const [incident] = incidentReports([
     createStep(190, 'node-1', 'machine.overloaded', { untilMs: atSecond(193) }),
-    createStep(196, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
+    createStep(196, 'etcd-raft-1', 'raft.leaderLost', causedByFailureOf('etcd-raft-0')),
     createStep(197, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
   ]);
   t.match(incident, { state: 'ongoing', effect: { failure: /^For an unknown reason/ } });
@@ -183,7 +183,7 @@ t.test('a component that stays down after a cluster outage is part of that incid
 t.test('a leader that steps down does not blame a member that exits a second later', async (t) => {
   const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.silent'),
-    createStep(1, 'etcd-raft-0', 'raft.steppedDown', suspects(...etcdMembers)),
+    createStep(1, 'etcd-raft-0', 'raft.steppedDown', causedByFailureOf(...etcdMembers)),
     createStep(2, 'etcd-raft-1', 'component.ended'),
   ]);
   t.match(incidents, [{ stepCount: 2 }, { startMs: atSecond(2), stepCount: 1 }]);
@@ -196,7 +196,7 @@ t.test('a member that has rejoined counts for the majority before history-0 reac
       createStep(seconds, 'etcd-raft-0', kind, { subject: 'term/7' }),
       createStep(23, 'etcd-raft-2', 'component.ended'),
       createStep(23.5, 'etcd-raft-0', 'component.answering'),
-      ...stall(23, 24),
+      ...apiStall(23, 24),
     ]).some(({ steps }) => steps.some((other) => other.kind === 'raft.majorityLost'));
   t.notOk(losesMajority(20, 'raft.followed'));
   t.notOk(losesMajority(20, 'raft.elected'));
@@ -229,7 +229,7 @@ t.test("a partitioned leader's step-down belongs to the partition, not to a late
   const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.silent'),
     createStep(1, 'etcd-raft-1', 'component.ended'),
-    createStep(2, 'etcd-raft-0', 'raft.steppedDown', suspects(...etcdMembers)),
+    createStep(2, 'etcd-raft-0', 'raft.steppedDown', causedByFailureOf(...etcdMembers)),
   ]);
   t.match(incidents, [{ stepCount: 2 }, { stepCount: 1 }]);
 });
@@ -237,15 +237,15 @@ t.test("a partitioned leader's step-down belongs to the partition, not to a late
 t.test('losing contact with a leader that has stepped down is not a new incident', async (t) => {
   const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.ended'),
-    createStep(2, 'etcd-raft-1', 'raft.steppedDown', suspects(...etcdMembers)),
+    createStep(2, 'etcd-raft-1', 'raft.steppedDown', causedByFailureOf(...etcdMembers)),
     createStep(9, 'etcd-raft-2', 'raft.followed', { subject: 'term/6' }),
-    createStep(10, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-1')),
+    createStep(10, 'etcd-raft-2', 'raft.leaderLost', causedByFailureOf('etcd-raft-1')),
   ]);
   t.equal(incidents.length, 1);
 });
 
 t.test('a node that recovers before it is tainted resolves its incident', async (t) => {
-  const fields = { subject: 'node/node-1', ...suspects('node-1') };
+  const fields = { subject: 'node/node-1', ...causedByFailureOf('node-1') };
   const incidents = incidentReports([
     createStep(0, 'node-1', 'component.ended'),
     createStep(5, 'controller-manager-0', 'node.lost', fields),
@@ -260,10 +260,10 @@ t.test('a scheduling failure is ignored for a bound pod, but counts if the pod w
     incidentReports([
       createStep(0, 'node-1', 'component.ended'),
       ...(['node.lost', 'node.tainted'] as const).map((kind) =>
-        createStep(0.5, 'controller-manager-0', kind, { subject: 'node/node-1', ...suspects('node-1') }),
+        createStep(0.5, 'controller-manager-0', kind, { subject: 'node/node-1', ...causedByFailureOf('node-1') }),
       ),
       ...kinds.map((kind, index) =>
-        createStep(index + 1, 'scheduler-0', kind, { subject: 'pod/default/web-0', ...suspects('node-1') }),
+        createStep(index + 1, 'scheduler-0', kind, { subject: 'pod/default/web-0', ...causedByFailureOf('node-1') }),
       ),
     ])[0]?.open.join();
   t.equal(openProblems('pod.bound', 'pod.ready', 'pod.unschedulable'), 'node-1 is down');
@@ -277,7 +277,7 @@ t.test('a stall just after a quick failover does not change the recovery time', 
     createStep(0.05, 'scheduler-1', 'lease.holderLost', { subject, causes: [failureCauseOf('scheduler-0')] }),
     createStep(0.1, 'scheduler-1', 'lease.acquired', { subject }),
     createStep(0.3, 'etcd-raft-0', 'component.silent'),
-    ...stall(0.3, 2),
+    ...apiStall(0.3, 2),
   ]);
   t.match(incidents, [{ recoveredMs: atSecond(0.1) }, { recoveredMs: atSecond(2) }]);
 });
@@ -293,25 +293,25 @@ t.test('a split vote is named, and inferred links name their rules', async (t) =
   const campaigns = etcdMembers
     .slice(1)
     .map((name) => createStep(1, name, 'raft.campaign', { subject: `vote/2/${name}` }));
-  const leaderLostStep = createStep(0.1, 'etcd-raft-2', 'raft.leaderLost', suspects('etcd-raft-0'));
-  const won = (term: number) =>
+  const leaderLostStep = createStep(0.1, 'etcd-raft-2', 'raft.leaderLost', causedByFailureOf('etcd-raft-0'));
+  const incidentWithWinnerIn = (term: number) =>
     incidentReports([
       ...failoverSteps,
       leaderLostStep,
       ...campaigns,
       createStep(4, 'etcd-raft-1', 'raft.elected', { subject: `term/${term}` }),
     ])[0];
-  t.strictSame(won(3)?.notes, ['Split vote in term 2: etcd-raft-1 and etcd-raft-2 voted for themselves.']);
-  t.strictSame(won(2)?.notes, []);
-  t.match(won(3)?.steps.at(-1)?.causes, [{ inferred: true, rule: 'pending-election' }]);
+  t.strictSame(incidentWithWinnerIn(3)?.notes, ['Split vote in term 2: etcd-raft-1 and etcd-raft-2 voted for themselves.']);
+  t.strictSame(incidentWithWinnerIn(2)?.notes, []);
+  t.match(incidentWithWinnerIn(3)?.steps.at(-1)?.causes, [{ inferred: true, rule: 'pending-election' }]);
 });
 
 t.test('a topology change affects no earlier incident', async (t) => {
-  const victims = ['etcd-raft-0', 'etcd-raft-1', 'scheduler-0', 'scheduler-1'];
+  const failedComponents = ['etcd-raft-0', 'etcd-raft-1', 'scheduler-0', 'scheduler-1'];
   const failureSteps = (seconds: number) => [
-    ...victims.map((name) => createStep(seconds, name, 'component.ended')),
-    ...stall(seconds, seconds + 10),
-    ...victims.map((name) => createStep(seconds + 10, name, 'component.ready')),
+    ...failedComponents.map((name) => createStep(seconds, name, 'component.ended')),
+    ...apiStall(seconds, seconds + 10),
+    ...failedComponents.map((name) => createStep(seconds + 10, name, 'component.ready')),
   ];
   const firstIncident = (records: StepRecord[], currentComponents: string[]) =>
     incidentReports(records, [], { components: currentComponents })[0];
@@ -319,12 +319,12 @@ t.test('a topology change affects no earlier incident', async (t) => {
   const allComponents = [...components, ...addedComponents];
   const stepForEachAdded = (seconds: number, kind: StepKind) => addedComponents.map((name) => createStep(seconds, name, kind));
   const scaleUpSteps = [...stepForEachAdded(100, 'component.added'), ...stepForEachAdded(102, 'component.ready')];
-  const small = firstIncident(failureSteps(0), components);
-  t.match(small?.effect, { failure: /lost its quorum/, noticed: /stalled for 10\.0 s/ });
-  t.strictSame(firstIncident([...failureSteps(0), ...scaleUpSteps], allComponents), small);
+  const smallClusterIncident = firstIncident(failureSteps(0), components);
+  t.match(smallClusterIncident?.effect, { failure: /lost its quorum/, noticed: /stalled for 10\.0 s/ });
+  t.strictSame(firstIncident([...failureSteps(0), ...scaleUpSteps], allComponents), smallClusterIncident);
   t.strictSame(
     firstIncident([...failureSteps(0), ...stepForEachAdded(5, 'component.added')], allComponents),
-    small,
+    smallClusterIncident,
     'added components do not count until they are ready',
   );
   const largeClusterIncident = firstIncident(failureSteps(120), allComponents);
@@ -336,9 +336,9 @@ t.test('a single write between two failures ends the first outage', async (t) =>
   const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.ended'),
     createStep(3, 'etcd-raft-1', 'component.ended'),
-    ...stall(0, 6, ['apiserver-0']),
-    ...stall(0, 2, ['apiserver-1']),
-    ...stall(3, 6, ['apiserver-1']),
+    ...apiStall(0, 6, ['apiserver-0']),
+    ...apiStall(0, 2, ['apiserver-1']),
+    ...apiStall(3, 6, ['apiserver-1']),
   ]);
   t.match(incidents, [{ recoveredMs: atSecond(2) }, { recoveredMs: atSecond(6) }]);
 });
@@ -348,9 +348,9 @@ t.test('a failure just after writes have resumed has its own incident', async (t
     incidentReports([
       createStep(0, 'etcd-raft-0', 'component.ended'),
       createStep(0.1, 'etcd-raft-1', 'raft.followed', { subject: 'term/2' }),
-      ...stall(0, 0.125),
+      ...apiStall(0, 0.125),
       secondFailure,
-      ...stall(0.375, 6).map((record) => ({ ...record, earliestMs: atSecond(0.2) })),
+      ...apiStall(0.375, 6).map((record) => ({ ...record, earliestMs: atSecond(0.2) })),
     ]).map(({ recoveredMs }) => recoveredMs);
   t.strictSame(recoveryTimesWith(createStep(0.3, 'etcd-raft-1', 'component.ended')), [atSecond(0.125), atSecond(6)]);
   const range = { earliestMs: atSecond(-0.6), latestMs: atSecond(0.4), untilMs: atSecond(6) };
@@ -364,11 +364,11 @@ t.test('a failure just after writes have resumed has its own incident', async (t
 t.test('an election that has just succeeded does not explain the next outage', async (t) => {
   const incidents = incidentReports([
     createStep(0, 'etcd-raft-0', 'component.silent'),
-    createStep(1.95, 'etcd-raft-1', 'raft.leaderLost', suspects('etcd-raft-0')),
+    createStep(1.95, 'etcd-raft-1', 'raft.leaderLost', causedByFailureOf('etcd-raft-0')),
     createStep(1.99, 'etcd-raft-1', 'raft.committed', { subject: 'term/2' }),
-    ...stall(0, 2),
+    ...apiStall(0, 2),
     createStep(2.9, 'etcd-raft-2', 'component.ended'),
-    ...stall(3, 6),
+    ...apiStall(3, 6),
   ]);
   t.match(incidents, [{ recoveredMs: atSecond(2) }, { effect: { noticed: /^API writes stalled for 3\.1 s/ } }]);
 });

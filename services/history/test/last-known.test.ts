@@ -3,7 +3,7 @@ import type { LastKnownObjects } from '@kubelab/history/last-known';
 import type { WireService } from '@kubelab/wire';
 import { valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
-import { createRunner, simulatedHistory, tlsOf } from './simulated.js';
+import { createRunner, createSimulatedHistory, tlsOf } from './simulated.js';
 
 const podResource = { group: '', resource: 'pods' };
 
@@ -32,7 +32,7 @@ function fakeApiserver(listedPods: readonly KubeObject[], requestedPaths: unknow
 }
 
 t.test('the last known objects combine the last list with the changes recorded after it', async (t) => {
-  const history = simulatedHistory(['apiserver-0']);
+  const history = createSimulatedHistory(['apiserver-0']);
   const run = createRunner(history.simulation);
   const { clock, timers } = history.simulation.world('test');
   const containers = [{ name: 'db', env: [{ name: 'PASSWORD', value: 'Zebra4' }] }];
@@ -63,10 +63,10 @@ t.test('the last known objects combine the last list with the changes recorded a
 
   const listLastKnown = () =>
     run(history.queryHistory<LastKnownObjects<KubeObject>>('objects', { ...podResource, namespace: 'shop' }));
-  const versions = ({ items }: LastKnownObjects<KubeObject>) =>
+  const versionsOf = ({ items }: LastKnownObjects<KubeObject>) =>
     items.map(({ metadata }) => `${metadata.name} ${metadata.resourceVersion}`);
   const lastKnownPods = await listLastKnown();
-  t.strictSame(versions(lastKnownPods), ['edited 13', 'new 14', 'old 5']);
+  t.strictSame(versionsOf(lastKnownPods), ['edited 13', 'new 14', 'old 5']);
   t.equal(lastKnownPods.isComplete, true);
   t.notMatch(JSON.stringify(lastKnownPods), 'Zebra4', 'snapshots have no credentials');
   t.ok(Math.abs(killedAtMs - (lastKnownPods.asOfMs ?? 0)) < 3_000, 'the age counts from the loss of the apiserver');
@@ -76,7 +76,7 @@ t.test('the last known objects combine the last list with the changes recorded a
   await run(history.startHistory());
   const podsAfterRestart = await listLastKnown();
   t.strictSame(
-    versions(podsAfterRestart),
+    versionsOf(podsAfterRestart),
     ['edited 13', 'new 14', 'old 4'],
     'after a restart, only the recorded changes are known',
   );

@@ -8,7 +8,7 @@ import t from 'tap';
 import { encodings } from '../src/logs/export/encodings.js';
 import { startExport } from '../src/logs/export/exporter.js';
 import { type ResourceLogs, resourceLogsOf } from '../src/logs/export/records.js';
-import { createPodOrigin, simulatedStore } from './log-store.js';
+import { createPodOrigin, createSimulatedStore } from './log-store.js';
 
 const { log } = silentTelemetry(createRealWorld({ host: 'test' }), 'history', 'history-0');
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
@@ -21,27 +21,27 @@ t.test('the OTEL_* environment variables configure the log receiver', (t) => {
     OTEL_EXPORTER_OTLP_HEADERS: 'a=1',
   };
   const logsEnv = { ...generalEnv, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://loki/otlp/v1/logs' };
-  const settings = (otel: Record<string, string | undefined>) => readExportSettings('logs', otel, log);
+  const settingsFor = (otel: Record<string, string | undefined>) => readExportSettings('logs', otel, log);
   t.equal(
-    settings({ ...generalEnv, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: '' }),
+    settingsFor({ ...generalEnv, OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: '' }),
     undefined,
     'the general endpoint alone does not enable log export',
   );
-  t.equal(settings({ ...generalEnv, OTEL_LOGS_EXPORTER: 'otlp' })?.url, 'http://collector/base/v1/logs');
-  t.match(settings(logsEnv), {
+  t.equal(settingsFor({ ...generalEnv, OTEL_LOGS_EXPORTER: 'otlp' })?.url, 'http://collector/base/v1/logs');
+  t.match(settingsFor(logsEnv), {
     url: /^http:..loki.otlp.v1.logs$/,
     protocol: 'http/protobuf',
     headers: { value: 'a=1' },
   });
-  t.equal(settings({ ...logsEnv, OTEL_EXPORTER_OTLP_LOGS_HEADERS: 'b=2' })?.headers.value, 'b=2');
-  const unusable = [
+  t.equal(settingsFor({ ...logsEnv, OTEL_EXPORTER_OTLP_LOGS_HEADERS: 'b=2' })?.headers.value, 'b=2');
+  const unusableEnvs = [
     { OTEL_LOGS_EXPORTER: 'none' },
     { OTEL_LOGS_EXPORTER: 'console' },
     { OTEL_EXPORTER_OTLP_LOGS_PROTOCOL: 'grpc' },
     { OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'loki:3100' },
     { OTEL_EXPORTER_OTLP_LOGS_ENDPOINT: 'http://user:password@loki' },
   ];
-  for (const otel of unusable) t.equal(settings({ ...logsEnv, ...otel }), undefined, JSON.stringify(otel));
+  for (const otel of unusableEnvs) t.equal(settingsFor({ ...logsEnv, ...otel }), undefined, JSON.stringify(otel));
   t.end();
 });
 
@@ -99,7 +99,7 @@ t.test("the protobuf encoding equals that of protobuf.js with OpenTelemetry's de
 });
 
 t.test('lines are exported once an unavailable receiver recovers, even after a restart', async (t) => {
-  const { world, telemetry, folder, store, run, writeLines } = await simulatedStore();
+  const { world, telemetry, folder, store, run, writeLines } = await createSimulatedStore();
   const receivedLines: string[] = [];
   let response: Reply = { problem: new Error('refused'), isRetryable: true };
   let requestCount = 0;

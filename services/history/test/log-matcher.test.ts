@@ -9,7 +9,7 @@ import { TimeSlicer } from '../src/logs/pace.js';
 const world = createRealWorld({ host: 'test' });
 const random = createSimulation({ seed: 1 }).world('test').random;
 const pick = <T>(items: readonly T[]) => items[random.int(items.length)];
-const textOf = (length: number, pieces: readonly string[]) =>
+const randomText = (length: number, pieces: readonly string[]) =>
   Array.from({ length }, () => pick(pieces)).join('');
 
 function encodeLines(lines: readonly (string | Uint8Array)[]): Buffer {
@@ -24,7 +24,7 @@ async function grep(pattern: string, body: Buffer, signal = new AbortController(
 
 t.test('literals and regular expressions find the same lines as re2js', async (t) => {
   const pieces = ['a', 'b', 'A', 'o', '3', '12', ' ', '.', 'é', 'É', '€', '😀', '\t'];
-  const lines = Array.from({ length: 500 }, (_, at) => textOf(at % 12, pieces));
+  const lines = Array.from({ length: 500 }, (_, at) => randomText(at % 12, pieces));
   const patterns = String.raw`a ab 123 3o o \. a\.b é 😀 ^ $ ^$ ^a a$ ^.$ ^...$ \ba\b \Ba (?i)éa a|3$ [^ab]{4}
     \d+o? a.*b.*€ \pL\pL (?s)a.b (?m)^b \n a\z \x{1F600}. a*`.split(/\s+/);
   for (const pattern of patterns) {
@@ -34,7 +34,7 @@ t.test('literals and regular expressions find the same lines as re2js', async (t
 });
 
 t.test('a pattern that overflows the DFA transition table still finds the correct lines', async (t) => {
-  const lines = Array.from({ length: 200 }, () => textOf(40, ['a', 'b', 'é']));
+  const lines = Array.from({ length: 200 }, () => randomText(40, ['a', 'b', 'é']));
   const expected = lines.filter((line) => /a.{11}b$/.test(line));
   t.ok(expected.length > 0);
   t.strictSame(await grep('a.{11}b$', encodeLines(lines)), expected);
@@ -50,7 +50,7 @@ t.test('an expensive search yields to the event loop within a line, and can be a
   t.strictSame(await grep('(a+)+$', encodeLines([`${'a'.repeat(60_000)}b`])), [], 'there is no backtracking');
   const abort = new AbortController();
   world.timers.setTimeout(() => abort.abort(), 0);
-  const body = encodeLines([textOf(60_000, ['a', 'b'])]);
+  const body = encodeLines([randomText(60_000, ['a', 'b'])]);
   await t.rejects(grep('a[ab]{900}[cd]', body, abort.signal), { code: 'canceled' });
 });
 

@@ -1,26 +1,26 @@
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
 import type { LogGap } from '../src/logs/search.js';
-import { selectionOf } from '../src/logs/selection.js';
-import { createPodOrigin, fakeReader, settle, simulatedStore, textsOf } from './log-store.js';
-import { simulatedHistory, tlsOf } from './simulated.js';
+import { parseSelection } from '../src/logs/selection.js';
+import { createPodOrigin, fakeReader, runUntilDone, createSimulatedStore, textsOf } from './log-store.js';
+import { createSimulatedHistory, tlsOf } from './simulated.js';
 
 const traceId = '4bf92f3577b34da6a3ce929d0e0e4736';
 const numberedLines = (count: number, text: string) => Array.from({ length: count }, (_, at) => `${text} ${at}`);
 
 t.test('component logs keep their original timestamps, and only operators can read them', async (t) => {
-  const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(['scheduler-0', 'node-1']);
-  const scheduler = await settle(simulation, startSource('scheduler-0'));
-  const node = await settle(simulation, startSource('node-1'));
+  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(['scheduler-0', 'node-1']);
+  const scheduler = await runUntilDone(simulation, startSource('scheduler-0'));
+  const node = await runUntilDone(simulation, startSource('node-1'));
   const { clock, timers } = simulation.world('test');
   const timeMs = Math.floor(clock.nowMs());
   scheduler.log.info({ trace: `00-${traceId}-00f067aa0ba902b7-01` }, 'bound');
-  await settle(simulation, timers.sleep(1_000));
+  await runUntilDone(simulation, timers.sleep(1_000));
   node.log.warn({}, 'started');
-  await settle(simulation, startHistory());
-  await settle(simulation, timers.sleep(1_000));
+  await runUntilDone(simulation, startHistory());
+  await runUntilDone(simulation, timers.sleep(1_000));
   const queryLogs = (query: LogQuery, tls = tlsOf('operator', 'kubelab:operators')) =>
-    settle(simulation, queryHistory<LogResponse>('logs', query, tls));
+    runUntilDone(simulation, queryHistory<LogResponse>('logs', query, tls));
   const boundLine = { timeMs, component: 'scheduler-0', traceId, text: /"msg":"bound"/ };
   t.match((await queryLogs({ component: 'scheduler-0' })).lines, [boundLine]);
   t.match((await queryLogs({ traceId })).lines, { 0: boundLine, length: 1 });
@@ -31,7 +31,7 @@ t.test('component logs keep their original timestamps, and only operators can re
 });
 
 t.test('each field of a filter selects lines', async (t) => {
-  const { writeLines, queryHistory, startMs } = await simulatedStore();
+  const { writeLines, queryHistory, startMs } = await createSimulatedStore();
   const owners = ['replicaset/web-1', 'deployment/web'];
   await writeLines(createPodOrigin('web-1-a', { owners, labels: { app: 'web' } }), 1, ['a', `trace_id=${traceId}`]);
   await writeLines(createPodOrigin('web-1-a', { owners, container: 'proxy', labels: { app: 'old' } }), 2, ['b']);
@@ -55,10 +55,10 @@ t.test('each field of a filter selects lines', async (t) => {
 });
 
 t.test("a search for a pod does not decode other pods' blocks, even if they mention the pod", async (t) => {
-  const { writeLines, store, run } = await simulatedStore();
+  const { writeLines, store, run } = await createSimulatedStore();
   for (const pod of ['web-1', 'web', 'db']) await writeLines(createPodOrigin(pod), 1, ['calls "web"']);
   const { signal } = new AbortController();
-  const { maySelect } = await selectionOf({ fields: { pod: 'web' }, reader: fakeReader(() => true), signal });
+  const { maySelect } = await parseSelection({ fields: { pod: 'web' }, reader: fakeReader(() => true), signal });
   const reads = store.parts.flatMap(({ log }) =>
     log.segments().map((segment) => log.read(segment, 0, maySelect)),
   );
@@ -69,7 +69,7 @@ t.test("a search for a pod does not decode other pods' blocks, even if they ment
 });
 
 t.test('invalid requests are refused', async (t) => {
-  const { queryHistory } = await simulatedStore();
+  const { queryHistory } = await createSimulatedStore();
   const requests = [
     { grep: '(' },
     { grep: '(a{1000}){1000}' },
@@ -91,7 +91,7 @@ t.test('invalid requests are refused', async (t) => {
 });
 
 t.test('paging backward returns all lines in time order, including lines that arrived late', async (t) => {
-  const { writeLines, queryHistory } = await simulatedStore();
+  const { writeLines, queryHistory } = await createSimulatedStore();
   const padding = 'x'.repeat(300);
   const batches = numberedLines(40, 'batch').map((batch) => numberedLines(30, `${padding} ${batch}`));
   // Every two batches share a timestamp, and the pod exceeds each rate limit in turn, so its lines spread
@@ -110,7 +110,7 @@ t.test('paging backward returns all lines in time order, including lines that ar
 });
 
 t.test('following the logs page by page returns each line exactly once', async (t) => {
-  const { writeLines, queryHistory } = await simulatedStore();
+  const { writeLines, queryHistory } = await createSimulatedStore();
   await writeLines(createPodOrigin('loud'), 1, ['earlier']);
   let { position } = await queryHistory({ limit: 0 });
   const batches = numberedLines(30, 'batch').map((batch) => numberedLines(30, `${'x'.repeat(300)} ${batch}`));
@@ -131,7 +131,7 @@ t.test('following the logs page by page returns each line exactly once', async (
 });
 
 t.test('a response is limited to 4 MiB of JSON', async (t) => {
-  const { writeLines, queryHistory } = await simulatedStore(256 * 2 ** 20);
+  const { writeLines, queryHistory } = await createSimulatedStore(256 * 2 ** 20);
   const { position } = await queryHistory();
   await writeLines(createPodOrigin('binary'), 1, numberedLines(100, '\x01'.repeat(10_000)));
   const newestPage = await queryHistory();
@@ -143,7 +143,7 @@ t.test('a response is limited to 4 MiB of JSON', async (t) => {
 });
 
 t.test('the histogram counts all matching lines, whatever the limit is', async (t) => {
-  const { writeLines, queryHistory, startMs } = await simulatedStore();
+  const { writeLines, queryHistory, startMs } = await createSimulatedStore();
   for (const atMs of [0, 100, 199, 200, 400, 401]) await writeLines(createPodOrigin('a'), atMs, ['hit', 'miss', 'hit']);
   const response = await queryHistory({
     grep: 'hit',
@@ -156,7 +156,7 @@ t.test('the histogram counts all matching lines, whatever the limit is', async (
 });
 
 t.test('lines, histogram and gaps have only the pods whose logs the reader may get', async (t) => {
-  const { writeLines, queryHistory, gaps, run, startMs } = await simulatedStore();
+  const { writeLines, queryHistory, gaps, run, startMs } = await createSimulatedStore();
   const { position } = await queryHistory();
   const origins = [createPodOrigin('mine'), createPodOrigin('theirs'), createPodOrigin('any', { namespace: 'team' })];
   for (const origin of origins) {
@@ -193,7 +193,7 @@ t.test('lines, histogram and gaps have only the pods whose logs the reader may g
 });
 
 t.test('a log flood evicts no lines of quiet or busy pods, nor its own earlier lines', async (t) => {
-  const { writeLines, queryHistory, store } = await simulatedStore();
+  const { writeLines, queryHistory, store } = await createSimulatedStore();
   await writeLines(createPodOrigin('quiet'), 0, ['quiet']);
   await writeLines(createPodOrigin('flood'), 0, ['before the flood']);
   const flood = numberedLines(100, 'x'.repeat(1_000));

@@ -5,14 +5,14 @@ import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { WireError } from '@kubelab/wire';
 import { createSimulation, type Simulation } from '@kubelab/world';
-import { search } from '../src/logs/search.js';
+import { searchLogs } from '../src/logs/search.js';
 import { LogStore } from '../src/logs/store.js';
 import type { Permission, Reader } from '../src/reader.js';
 import { DataFolder } from '../src/storage/data-folder.js';
 import { Gaps } from '../src/storage/gaps.js';
 
 /** Runs the simulation until the work is done. */
-export async function settle<T>(simulation: Simulation, work: Promise<T>): Promise<T> {
+export async function runUntilDone<T>(simulation: Simulation, work: Promise<T>): Promise<T> {
   let isDone = false;
   const markDone = () => {
     isDone = true;
@@ -42,11 +42,11 @@ export function createPodOrigin(pod: string, overrides: Partial<ContainerOrigin>
 export const textsOf = ({ lines }: LogResponse) => lines.map(({ text }) => text);
 
 /** A store of logs on a simulated disk. Times are milliseconds after `startMs`. */
-export async function simulatedStore(bytesMax = 16 * 2 ** 20) {
+export async function createSimulatedStore(bytesMax = 16 * 2 ** 20) {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('history-0');
   const telemetry = silentTelemetry(world, 'history', 'history-0');
-  const run = <T>(work: Promise<T>) => settle(simulation, work);
+  const run = <T>(work: Promise<T>) => runUntilDone(simulation, work);
   const limits = { bytesMax, ageMaxMs: 168 * 3_600_000 };
   const folder = await run(DataFolder.open(world, telemetry.log, '/data', limits));
   const gaps = await run(Gaps.open(folder, telemetry.metrics));
@@ -66,7 +66,7 @@ export async function simulatedStore(bytesMax = 16 * 2 ** 20) {
     reader = fakeReader(() => true, true),
   ) =>
     run(
-      search({ world, gaps }, store, { fields: { ...query }, reader, signal: new AbortController().signal }),
+      searchLogs({ world, gaps }, store, { fields: { ...query }, reader, signal: new AbortController().signal }),
     );
   return { simulation, world, telemetry, folder, gaps, store, startMs, run, writeLines, queryHistory };
 }

@@ -76,7 +76,7 @@ for (const state of ['resolved', 'ongoing'] as const) {
       const startMs = firstMs + index;
       archive.put({ ...details, id: archive.nextId(), state, startMs, lastMs: startMs }, { marks: [] });
     }
-    await archive.tidy();
+    await archive.runMaintenance();
     t.equal(archive.entries().length, 1_000);
     t.equal(await archive.read(5), undefined);
     t.match(await archive.read(6), { id: 6 });

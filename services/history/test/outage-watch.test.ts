@@ -50,7 +50,7 @@ t.test('the watch backs off if the API stays slow, but not after one failover', 
   t.equal((await measureCheckIntervals([2_000, 2_000]))[1], 6_000);
 });
 
-function serviceTo(targetPort: number): Service {
+function serviceWithTargetPort(targetPort: number): Service {
   return { apiVersion: 'v1', kind: 'Service', metadata: webService, spec: { ports: [{ port: 80, targetPort }] } };
 }
 
@@ -81,7 +81,7 @@ async function findBlamedEdits(oldPort: number, delayMs: number) {
       verb: 'patch',
       user: 'ann',
       manager: '',
-      object: serviceTo(port),
+      object: serviceWithTargetPort(port),
     }),
   );
   const nowMs = changedAtMs + delayMs;
@@ -89,7 +89,7 @@ async function findBlamedEdits(oldPort: number, delayMs: number) {
   const evidence = { ...noEvidence, nowMs, edits };
   const traffic = { succeededMs: nowMs, failures: { count: 1, denied: 0, fromMs: nowMs, toMs: nowMs } };
   const finding = await diagnoseTargetPort(
-    { evidence, service: serviceTo(81), pods: [pod], traffic },
+    { evidence, service: serviceWithTargetPort(81), pods: [pod], traffic },
     { port: 80, targetPort: 81 },
   );
   return finding?.changes.map(({ fields, isInferred }) => ({ port: fields[0]?.new, isInferred }));
@@ -114,9 +114,9 @@ async function countImmediateReports({
   const world = simulation.world('history-0');
   const telemetry = silentTelemetry(world, 'history', 'history-0');
   const lostAtMs = telemetry.tracer.nowMs() - lostForMs;
-  const unselected = serviceTo(8_080);
-  const selecting = { ...unselected, spec: { ...unselected.spec, selector: { app: 'web' } } };
-  const edits = createEditQuery(editsOf([lostAtMs - 60_000, selecting], [lostAtMs, unselected]));
+  const serviceWithoutSelector = serviceWithTargetPort(8_080);
+  const serviceWithSelector = { ...serviceWithoutSelector, spec: { ...serviceWithoutSelector.spec, selector: { app: 'web' } } };
+  const edits = createEditQuery(editsOf([lostAtMs - 60_000, serviceWithSelector], [lostAtMs, serviceWithoutSelector]));
   const endpoints = new EndpointSeries(() => undefined);
   endpoints.load({ service: 'shop/web', timeMs: lostAtMs - 60_000, ready: 1 });
   endpoints.load({ service: 'shop/web', timeMs: lostAtMs, ready: 0 });
@@ -127,7 +127,7 @@ async function countImmediateReports({
     stopping: new AbortController().signal,
     endpoints,
     traffic: new RecentTraffic(),
-    collectEvidence: () => createFakeEvidence([unselected], { nowMs: telemetry.tracer.nowMs(), edits }),
+    collectEvidence: () => createFakeEvidence([serviceWithoutSelector], { nowMs: telemetry.tracer.nowMs(), edits }),
     store: () => outageCount++,
   });
   watch.scheduleCheck(webService, lostAtMs).dueAtMs -= lateMs;

@@ -22,8 +22,8 @@ const createObject = (kind: string, fieldCases: object): KubeObject => ({
 });
 const createPod = (container: object, spec: object = {}) =>
   createObject('Pod', { spec: { containers: [{ name: 'auth', ...container }], ...spec } });
-const variable = (name: string, text = secretValue) => createPod({ env: [{ name, value: text }] });
-const setting = (key: string, text = secretValue) => createObject('ConfigMap', { data: { [key]: text } });
+const podWithEnv = (name: string, text = secretValue) => createPod({ env: [{ name, value: text }] });
+const configMapWith = (key: string, text = secretValue) => createObject('ConfigMap', { data: { [key]: text } });
 const resourceOf = ({ kind }: KubeObject) => ({ group: '', resource: `${kind.toLowerCase()}s` });
 
 const destinations = {
@@ -37,28 +37,28 @@ const destinations = {
 const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])[] = [
   [createObject('Secret', { data: { colour: secretValue } })],
   ...['DB_PW', 'JWT', 'KEY', 'DB_PASS', 'PGPASSWORD', 'apiKey', 'SENTRY_DSN'].map(
-    (name) => [variable(name)] as const,
+    (name) => [podWithEnv(name)] as const,
   ),
-  [variable('DATABASE', `postgres://u:${secretValue}@db`)],
-  [variable('DATABASE', `redis://:p@/${secretValue}@db`)],
-  [variable('DATABASE', `u:${secretValue}@tcp(db:3306)/shop`)],
-  [variable('DATABASE', `host=db password=${secretValue}`)],
-  [variable('SESSION', `eyJhbGciOiJub25lIn0.${secretValue}.x`)],
-  [setting('signing-key')],
-  [setting('app.yaml', `db:\n  password: "a ${secretValue}"`)],
-  [setting('app.json', `{"token":"${secretValue}"}`)],
-  [setting('tls', `-----BEGIN EC PRIVATE KEY-----\n${secretValue}`)],
+  [podWithEnv('DATABASE', `postgres://u:${secretValue}@db`)],
+  [podWithEnv('DATABASE', `redis://:p@/${secretValue}@db`)],
+  [podWithEnv('DATABASE', `u:${secretValue}@tcp(db:3306)/shop`)],
+  [podWithEnv('DATABASE', `host=db password=${secretValue}`)],
+  [podWithEnv('SESSION', `eyJhbGciOiJub25lIn0.${secretValue}.x`)],
+  [configMapWith('signing-key')],
+  [configMapWith('app.yaml', `db:\n  password: "a ${secretValue}"`)],
+  [configMapWith('app.json', `{"token":"${secretValue}"}`)],
+  [configMapWith('tls', `-----BEGIN EC PRIVATE KEY-----\n${secretValue}`)],
   [createPod({ args: ['--password', secretValue] })],
   [createPod({ args: [`--db-password=${secretValue}`] })],
   [createPod({ command: ['sh', '-c', `curl -H "Authorization: Bearer ${secretValue}"`] })],
   [createPod({ livenessProbe: { httpGet: { path: `/health?api-key=${secretValue}` } } })],
   [createPod({ livenessProbe: { httpGet: { httpHeaders: [{ name: 'X-Auth', value: secretValue }] } } })],
   [createPod({}, { volumes: [{ name: 'code', gitRepo: { repository: `https://${secretValue}@git/a` } }] })],
-  [variable('TOKEN_PATH'), 'history'],
-  [setting('id', secretValue.repeat(4)), 'history'],
-  [variable('COLOUR'), 'history', 'report'],
+  [podWithEnv('TOKEN_PATH'), 'history'],
+  [configMapWith('id', secretValue.repeat(4)), 'history'],
+  [podWithEnv('COLOUR'), 'history', 'report'],
   [createPod({ args: ['--colour', secretValue] }), 'history', 'report'],
-  [setting('colour'), 'live', 'history', 'report'],
+  [configMapWith('colour'), 'live', 'history', 'report'],
   [createObject('Pod', { metadata: { labels: { env: secretValue } } }), 'live', 'history', 'report'],
   [createObject('Service', { spec: { selector: { env: secretValue } } }), 'live', 'history', 'report'],
   [createPod({ image: `auth:${secretValue}@sha256:ab` }), 'live', 'history', 'report'],
@@ -72,16 +72,16 @@ const fields: readonly (readonly [KubeObject, ...(keyof typeof destinations)[]])
 
 t.test('each destination shows only the fields that its policy allows', async (t) => {
   for (const [input, ...expected] of fields) {
-    const showing = Object.entries(destinations).filter(([, redact]) =>
+    const revealingDestinations = Object.entries(destinations).filter(([, redact]) =>
       leakPattern.test(JSON.stringify(redact(input))),
     );
     t.strictSame(
-      showing.map(([name]) => name),
+      revealingDestinations.map(([name]) => name),
       expected,
       JSON.stringify(input.spec ?? input.data ?? input.metadata),
     );
-    const stored = destinations.history(input);
-    t.equal(destinations.history(JSON.parse(stored)), stored, 'redacting twice changes nothing');
+    const storedJson = destinations.history(input);
+    t.equal(destinations.history(JSON.parse(storedJson)), storedJson, 'redacting twice changes nothing');
   }
 });
 
@@ -155,7 +155,7 @@ t.test('a log line is shown only if every credential of its pod is known', async
     data: { short: btoa('new') },
   });
   t.equal(await redactLogLine(createPod({})), `login with ${secretValue} failed`);
-  t.equal(await redactLogLine(variable('DB_PW')), 'login with (not kept) failed');
+  t.equal(await redactLogLine(podWithEnv('DB_PW')), 'login with (not kept) failed');
   for (const pod of [
     podWithSecret,
     createPod({ env: [{ name: 'V', valueFrom: { secretKeyRef: { name: 'web' } } }] }),
@@ -181,7 +181,7 @@ t.test('redacting long repetitive text takes linear time', async (t) => {
   const cpuBefore = process.cpuUsage();
   for (const piece of ['a', '-', ':', '://', 'eyJ-', '?', 'pw=', "pw='", ' ']) {
     const text = piece.repeat(200_000 / piece.length);
-    for (const redact of Object.values(destinations)) redact(setting('a', text));
+    for (const redact of Object.values(destinations)) redact(configMapWith('a', text));
     redactOutput(text, { pod: undefined });
   }
   t.ok(process.cpuUsage(cpuBefore).user < 10_000_000);

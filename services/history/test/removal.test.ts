@@ -4,14 +4,14 @@ import type { HistoryStatus } from '@kubelab/history/status';
 import { failureCauseOf } from '@kubelab/telemetry';
 import { LiveValue } from '@kubelab/wire';
 import t from 'tap';
-import { createRunner, simulatedHistory } from './simulated.js';
+import { createRunner, createSimulatedHistory } from './simulated.js';
 
 const addressesOf = (...names: string[]) =>
   Object.fromEntries(names.map((host) => [host, { host, port: 6_500 }]));
 
 async function setUp() {
   const components = new LiveValue(addressesOf('supervisor', 'scheduler-0'));
-  const { simulation, startSource, startHistory, queryHistory } = simulatedHistory([], { components });
+  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory([], { components });
   const run = createRunner(simulation);
   /** Advances simulated time by this many seconds. */
   const advanceSeconds = (seconds: number) => simulation.run({ untilMs: simulation.nowMs + seconds * 1_000 });

@@ -55,7 +55,7 @@ await t.test('blocks are found by their time, and removed when they are too old'
   for (const hour of range(1, 30)) {
     await append(hour);
     await run(world.timers.sleep(hourMs + 1_000));
-    await run(log.tidy());
+    await run(log.runMaintenance());
   }
   t.strictSame(await readNumbers(), range(8, 30));
   const timeOfHour = (hour: number) => simulation.startMs + (hour - 1) * hourMs;

@@ -30,7 +30,7 @@ export function createRunner(simulation: Simulation) {
  * A fixture that runs the history service (history-0) in a simulation. `sourceNames` are its sources: stub
  * components that only serve a telemetry journal.
  */
-export function simulatedHistory(sourceNames: readonly string[], options: Partial<HistoryConfig> = {}) {
+export function createSimulatedHistory(sourceNames: readonly string[], options: Partial<HistoryConfig> = {}) {
   const simulation = createSimulation({ seed: 1 });
   const createConfig = (world: World, tls: TlsMaterial) => {
     const { host: name } = world;

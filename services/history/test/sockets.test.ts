@@ -28,7 +28,7 @@ function setEndpoints(directory: ServiceDirectory, addresses: string[], timeMs: 
   return directory;
 }
 
-function sample(flow: Partial<SocketFlow>, timeMs = 10_000) {
+function createSample(flow: Partial<SocketFlow>, timeMs = 10_000) {
   const idleCounters = { connections: 1, stalled: 0, sentBytes: 0, receivedBytes: 0, retransmits: 0 };
   const flows: SocketFlow[] = [{ direction: 'out', peerAddress: clusterIp, port: 5432, ...idleCounters, ...flow }];
   return {
@@ -42,10 +42,10 @@ function sample(flow: Partial<SocketFlow>, timeMs = 10_000) {
 t.test('received data counts as a Service success, and a stalled connection as a failure', async (t) => {
   const directory = setEndpoints(new ServiceDirectory(), [primaryPodIp], 1_000);
   const observe = (flow: Partial<SocketFlow>) =>
-    observationsOf(sample(flow), directory).map(
+    observationsOf(createSample(flow), directory).map(
       ({ service, port, succeeded, failed }) => `${service}:${port} +${succeeded} -${failed}`,
     );
-  const stall = { stalled: 1, stalledSinceMs: 5_000 };
+  const stalledFlow = { stalled: 1, stalledSinceMs: 5_000 };
   t.strictSame(observe({ receivedBytes: 9 }), ['shop/db:sql +1 -0']);
   t.strictSame(
     observe({ sentBytes: 9 }),
@@ -57,12 +57,12 @@ t.test('received data counts as a Service success, and a stalled connection as a
     ['shop/peers:sql +1 -0'],
     'a connection to a pod IP counts only for the headless Service',
   );
-  t.strictSame(observe(stall), ['shop/db:sql +0 -1']);
+  t.strictSame(observe(stalledFlow), ['shop/db:sql +0 -1']);
   setEndpoints(directory, [], 6_000);
   t.strictSame(observe({ receivedBytes: 9 }), [], 'no success is counted while the Service has no endpoints');
   setEndpoints(directory, ['10.244.2.2'], 7_000);
-  t.strictSame(observe(stall), [], 'a stall from before the failover is not counted');
-  t.strictSame(observe({ ...stall, peerAddress: primaryPodIp }), []);
+  t.strictSame(observe(stalledFlow), [], 'a stall from before the failover is not counted');
+  t.strictSame(observe({ ...stalledFlow, peerAddress: primaryPodIp }), []);
 });
 
 t.test('a pod on an unresponsive node has no current sockets, but is still named as a peer', async (t) => {
@@ -71,7 +71,7 @@ t.test('a pod on an unresponsive node has no current sockets, but is still named
   );
   const pods = [{ pod: 'shop/db-0', uid: 'd', addresses: [primaryPodIp], listening: [], flows: [] }];
   sockets.add({ node: 'node-1', timeMs: Date.now() - 60_000, periodMs: 2_000, pods });
-  sockets.add(sample({ peerAddress: primaryPodIp }, Date.now()));
+  sockets.add(createSample({ peerAddress: primaryPodIp }, Date.now()));
   t.equal(sockets.findPod('shop/db-0'), undefined);
   t.equal(sockets.findPod('shop/client')?.flows[0]?.peerPod, 'shop/db-0');
 });

@@ -5,8 +5,8 @@ import { atSecond } from './evidence.js';
  * Returns one connection count per second between two times, given in seconds. Each has 5 successful
  * connections, or none if `failed` is set.
  */
-export function traffic(fromSecond: number, to: number, overrides: Partial<ConnectionCount> = {}): ConnectionCount[] {
-  return Array.from({ length: to - fromSecond }, (_, index) => ({
+export function createTraffic(fromSecond: number, toSecond: number, overrides: Partial<ConnectionCount> = {}): ConnectionCount[] {
+  return Array.from({ length: toSecond - fromSecond }, (_, index) => ({
     fromMs: atSecond(fromSecond + index),
     toMs: atSecond(fromSecond + index + 1),
     succeeded: overrides.failed === undefined ? 5 : 0,

@@ -1,4 +1,4 @@
-import { type Measurement, sampleOf, type UsageQuery, type UsageResponse } from '@kubelab/history/usage';
+import { type Measurement, buildSample, type UsageQuery, type UsageResponse } from '@kubelab/history/usage';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
@@ -6,7 +6,7 @@ import type { Permission, Reader } from '../src/reader.js';
 import { DataFolder } from '../src/storage/data-folder.js';
 import { Gaps } from '../src/storage/gaps.js';
 import { recordUsage } from '../src/usage/recorder.js';
-import { simulatedHistory, tlsOf } from './simulated.js';
+import { createSimulatedHistory, tlsOf } from './simulated.js';
 
 const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
@@ -27,10 +27,10 @@ async function runUntilDone<T>(simulation: ReturnType<typeof createSimulation>, 
  */
 async function openRecorder(bytesMax = 64 * 2 ** 20) {
   const simulation = createSimulation({ seed: 1 });
-  const simulated = simulation.world('history-0');
-  const startMs = Math.ceil(simulated.clock.nowMs() / hourMs) * hourMs;
+  const simulatedWorld = simulation.world('history-0');
+  const startMs = Math.ceil(simulatedWorld.clock.nowMs() / hourMs) * hourMs;
   let nowMs = startMs;
-  const world = { ...simulated, clock: { ...simulated.clock, nowMs: () => nowMs } };
+  const world = { ...simulatedWorld, clock: { ...simulatedWorld.clock, nowMs: () => nowMs } };
   const telemetry = silentTelemetry(world, 'history', 'history-0');
   const { signal } = new AbortController();
   const open = async () => {
@@ -63,7 +63,7 @@ async function openRecorder(bytesMax = 64 * 2 ** 20) {
     addSample: async (atMs: number, pods: readonly Measurement[], node = 'node-1') => {
       const timeMs = startMs + atMs;
       nowMs = Math.max(nowMs, timeMs);
-      const body = Buffer.from(`${JSON.stringify(sampleOf({ scope: 'pods', timeMs, node }, pods))}\n`);
+      const body = Buffer.from(`${JSON.stringify(buildSample({ scope: 'pods', timeMs, node }, pods))}\n`);
       const head = { fromMs: timeMs, toMs: timeMs, cursor: { source: node, run: 1, last: atMs } };
       await runUntilDone(simulation, Promise.resolve(openStore.recorder.lanes.usage?.append(head, body)));
     },
@@ -109,8 +109,8 @@ t.test('queries filter and sum pods, and return null for times without samples',
     'Deployment/web': curveWithGap(3),
     'Pod/db': curveWithGap(4),
   });
-  const top = await queryHistory({ limit: 2 });
-  t.strictSame([curvesOf(top), top.isLimited], [{ other: curveWithGap(8), db: curveWithGap(4) }, true]);
+  const topResponse = await queryHistory({ limit: 2 });
+  t.strictSame([curvesOf(topResponse), topResponse.isLimited], [{ other: curveWithGap(8), db: curveWithGap(4) }, true]);
 });
 
 t.test('downsampling counts each sample once, even with late samples and a restart', async (t) => {
@@ -184,16 +184,16 @@ t.test('queries need the permissions of metrics.k8s.io, and invalid ones are ref
     { ...pods, resource: 'nodes', verb: 'list', namespace: undefined },
     'the resource usage of components',
   ]);
-  for (const wrong of [{ scope: 'x' }, { limit: 51 }, { limit: 0 }, { top: 'constructor' }, { untilMs: 1 }])
-    await t.rejects(queryHistory(wrong), { code: 'invalidArgument' }, JSON.stringify(wrong));
+  for (const invalidQuery of [{ scope: 'x' }, { limit: 51 }, { limit: 0 }, { top: 'constructor' }, { untilMs: 1 }])
+    await t.rejects(queryHistory(invalidQuery), { code: 'invalidArgument' }, JSON.stringify(invalidQuery));
 });
 
 t.test('samples that a source took while history-0 was down arrive later', async (t) => {
-  const { simulation, startSource, startHistory, queryHistory } = simulatedHistory(['etcd-raft-0']);
+  const { simulation, startSource, startHistory, queryHistory } = createSimulatedHistory(['etcd-raft-0']);
   const { journal } = await runUntilDone(simulation, startSource('etcd-raft-0'));
   const sinceMs = Math.floor(journal.run / 10_000) * 10_000 - 20_000;
   for (const at of [0, 1, 2]) {
-    const sample = sampleOf({ scope: 'components', timeMs: sinceMs + at * 10_000 }, [
+    const sample = buildSample({ scope: 'components', timeMs: sinceMs + at * 10_000 }, [
       { name: 'etcd-raft-0', values: { cpu: at } },
     ]);
     journal.add('usage', JSON.stringify(sample));

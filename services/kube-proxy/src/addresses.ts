@@ -18,7 +18,7 @@ export class LocalAddresses {
   readonly #options: LocalAddressesOptions;
   readonly #assignedAddresses = new Set<string>();
   #deviceName: string | undefined;
-  #work: Promise<void> = Promise.resolve();
+  #syncQueue: Promise<void> = Promise.resolve();
 
   constructor(options: LocalAddressesOptions) {
     this.#options = options;
@@ -29,8 +29,8 @@ export class LocalAddresses {
    * `addressesInUse` are not removed, so that open connections survive the deletion of their Service.
    */
   async sync(desiredAddresses: ReadonlySet<string>, addressesInUse: readonly string[] = []): Promise<ReadonlySet<string>> {
-    this.#work = this.#work.then(() => this.#reconcile(desiredAddresses, new Set([...desiredAddresses, ...addressesInUse])));
-    await this.#work;
+    this.#syncQueue = this.#syncQueue.then(() => this.#reconcile(desiredAddresses, new Set([...desiredAddresses, ...addressesInUse])));
+    await this.#syncQueue;
     return new Set([...desiredAddresses].filter((address) => !this.#assignedAddresses.has(address)));
   }
 

@@ -42,7 +42,7 @@ export class ClientNames {
    */
   readonly #socketOwners: SocketOwners;
   #nextSearchAtMs = 0;
-  #searches = 0;
+  #activeSearchCount = 0;
   #isStopped = false;
   #podWatch: { readonly pods: Informer<Pod>; readonly podAt: ClientNamesOptions['localPodAt'] } | undefined;
   #idleTimer: Timer | undefined;
@@ -66,7 +66,7 @@ export class ClientNames {
     const isExternalEntry =
       socketPair.service.address === '127.0.0.1' || hopStart.service.startsWith(`${systemServices.ingress}:`);
     const maySearch = isWatched && hopStart.protocol === 'TCP' && !isExternalEntry;
-    if (!maySearch || this.#searches >= searchesMax) return {};
+    if (!maySearch || this.#activeSearchCount >= searchesMax) return {};
     if (world.clock.monotonicMs() < this.#nextSearchAtMs || !podsAreProcesses()) return {};
     const search = this.#findPodAddressBySocket(socketPair);
     onSearch(search);
@@ -101,9 +101,9 @@ export class ClientNames {
   }): Promise<string | undefined> {
     const { world } = this.#options;
     const startMs = world.clock.monotonicMs();
-    this.#searches += 1;
+    this.#activeSearchCount += 1;
     const address = await this.#socketOwners.findPodAddressAsync({ protocol: 'TCP', ...socketPair });
-    this.#searches -= 1;
+    this.#activeSearchCount -= 1;
     const cooldownMs = (world.clock.monotonicMs() - startMs) / searchShare;
     this.#nextSearchAtMs = Math.max(this.#nextSearchAtMs, startMs - searchBurstMs) + cooldownMs;
     return address;

@@ -15,7 +15,7 @@ export interface ClusterNodesOptions {
 export class ClusterNodes {
   readonly #nodes: Informer<Node>;
   readonly #onChange: () => void;
-  #started = false;
+  #isStarted = false;
 
   constructor({ onChange, client, ...options }: ClusterNodesOptions) {
     this.#nodes = new Informer<Node>(client, nodeKind, options);
@@ -33,8 +33,8 @@ export class ClusterNodes {
   }
 
   #start(): void {
-    if (this.#started) return;
-    this.#started = true;
+    if (this.#isStarted) return;
+    this.#isStarted = true;
     const relevantFields = (node: Node | undefined) =>
       JSON.stringify([
         node?.status?.addresses,

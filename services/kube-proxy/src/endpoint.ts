@@ -58,7 +58,7 @@ export async function startEndpoint(world: World, config: EndpointConfig): Promi
     proxy.apply(currentValueOf(config.forwards).map((forward) => listenerOf(forward, currentValueOf(names))));
   const unsubscribers = [onChange(config.forwards, applyForwards), onChange(names, applyForwards)];
   applyForwards();
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   return {
     address: server.address,
     role: () => 'serving',

@@ -1,7 +1,7 @@
 import type { Tracer } from '@kubelab/telemetry';
 
 /** The shortest wait that is recorded. Anything shorter is ordinary latency. */
-const slowMs = 1_000;
+const slowThresholdMs = 1_000;
 
 /**
  * Records the periods in which new connections wait for an apiserver, and none gets a response. The kernel
@@ -30,7 +30,7 @@ export class HandshakeMeter {
       if (queue.length === 0) this.#queues.delete(server);
       else if (!hasResponse) return;
       const untilMs = this.#tracer.nowMs();
-      if (untilMs - queue.sinceMs >= slowMs) {
+      if (untilMs - queue.sinceMs >= slowThresholdMs) {
         this.#tracer.recordStep({
           kind: 'api.hung',
           subject: `api/${server}/handshakes`,

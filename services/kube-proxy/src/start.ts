@@ -1,7 +1,7 @@
 import { type Node, nodeKind, type Pod, podKind, type Service } from '@kubelab/api';
 import { Client, connectApiserver, EventRecorder, Informer } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
-import { TableWatch } from '@kubelab/component';
+import { NftablesWatch } from '@kubelab/component';
 import { HopRecorder } from '@kubelab/telemetry/connections';
 import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
@@ -17,7 +17,7 @@ import { hasPodNetworks, NodePolicies } from './policy/node-policies.js';
 import { DataPlane, type DataPlaneOptions, type ServicePlane } from './proxy/data-plane.js';
 import { ProxySpans } from './proxy-spans.js';
 import { healthChecks } from './rules/health-checks.js';
-import { hasHints, hasLocalTrafficPolicy, servesExternalIp, topologyOf } from './rules/places.js';
+import { hasHints, hasLocalTrafficPolicy, externalIpFilter, topologyOf } from './rules/places.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from './rules/rules.js';
 import { ServiceFeed } from './service-feed.js';
 
@@ -72,7 +72,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const feed = new ServiceFeed({ world, log, client, spans, onChange: (): void => scheduleSync() });
   const { services, slices } = feed;
   const hosts = nodeHosts(config);
-  const watch = new TableWatch({ world, log });
+  const watch = new NftablesWatch({ world, log });
   const policies = new NodePolicies({ world, log, client, slices, nodes, watch, localNode: config });
   const events = new EventRecorder({ world, log, client, component: 'kube-proxy', host: config.nodeName });
   const createPodInformer = () => new Informer<Pod>(client, podKind, { world, log });
@@ -87,12 +87,12 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const addresses = new LocalAddresses({ world, log, device });
   let syncTimer: Timer | undefined;
   let retryTimer: Timer | undefined;
-  let stopped = false;
+  let isStopped = false;
   /** Calculates the listeners from the objects in the API, and applies the differences. */
   const sync = async () => {
     syncTimer = undefined;
     // Wait for the informers, because incomplete data would remove listeners that are still needed.
-    if (stopped || !feed.synced || !policies.isSynced) return;
+    if (isStopped || !feed.synced || !policies.isSynced) return;
     const serviceState = { ...feed.current(), nodeName: config.nodeName };
     const node = nodes.get(config.nodeName);
     const otherNodeFields = otherNodesInput(serviceState, config, () => allNodes.list());
@@ -104,7 +104,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
       udpNodePortHosts: hosts.udp,
     });
     const unassignedAddresses = await addresses.sync(addressesToAssign(serviceListeners, serviceState, config), dataPlane.hostsInUse?.());
-    if (stopped) return;
+    if (isStopped) return;
     const hostPorts = pods.listeners();
     const listeners = [...hostPorts, ...serviceListeners.filter(({ host }) => !unassignedAddresses.has(host))];
     const applyKernelRules = nftablesServices && (() => nftablesServices.apply({ ...serviceState, ...otherNodeFields }, { node, hostPorts }));
@@ -120,8 +120,8 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
   const allNodes = new ClusterNodes(watchOptions);
   const nftablesServices = createKernelRules(config, { world, telemetry, watch, listNodes: () => allNodes.list() });
   const pods: NodePods = new NodePods({ ...watchOptions, hosts: hosts.udp });
-  const served = [config.debug, faults.service()];
-  const server = await serveWire(context, { address: config.listen, tls, services: served });
+  const rpcServices = [config.debug, faults.service()];
+  const server = await serveWire(context, { address: config.listen, tls, services: rpcServices });
   feed.start();
   onTopologyChange(nodes, scheduleSync);
   nodes.start();
@@ -134,7 +134,7 @@ export async function startKubeProxy(world: World, config: KubeProxyConfig): Pro
     ready: () => feed.synced,
     proxyMode: config.proxyMode,
     stop: async () => {
-      stopped = true;
+      isStopped = true;
       for (const timer of [syncTimer, retryTimer, resyncTimer]) timer?.cancel();
       const parts = [feed, nodes, pods, policies, allNodes, events, dataPlane, clientIdentifier, watch];
       for (const part of parts) part.stop();
@@ -257,7 +257,7 @@ function otherNodesInput(
   if (network === 'interface') {
     if (!services.some(({ spec }) => (spec?.externalIPs ?? []).length > 0)) return {};
     const nodes = listNodes();
-    return { servesExternalIp: nodes === undefined ? () => false : servesExternalIp(nodes, nodeName) };
+    return { servesExternalIp: nodes === undefined ? () => false : externalIpFilter(nodes, nodeName) };
   }
   const isNeeded = slices.some(hasHints) || services.some(hasLocalTrafficPolicy);
   return isNeeded ? { places: listNodes()?.map(topologyOf) } : {};

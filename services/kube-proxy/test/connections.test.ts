@@ -59,7 +59,7 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
   ];
   const balancer = new TcpProxy({
     ...balancerDependencies,
-    health: { whenKnown: (then) => then(), usable: (spec) => ({ ...spec, preferred: { backends: [node] } }) },
+    health: { whenKnown: (callback) => callback(), withHealthyBackends: (spec) => ({ ...spec, preferred: { backends: [node] } }) },
   });
   let isPermitted = true;
   const proxy = new TcpProxy({ ...proxyDependencies, permits: () => isPermitted });
@@ -77,7 +77,7 @@ t.test('a connection through the load balancer and kube-proxy has one trace with
   const sendRequest = async (backends: readonly Backend[], text = 'ask', nodes = [node]) => {
     balancer.apply([{ ...createListener(hosts.balancer, port, nodes), preferred: { backends: nodes } }]);
     proxy.apply([createListener(hosts.proxy, port, backends)]);
-    await Promise.all([balancer.settled(), proxy.settled()]);
+    await Promise.all([balancer.whenBindAttempted(), proxy.whenBindAttempted()]);
     finishedHopCount = 0;
     const client = connect({ host: hosts.balancer, port });
     client
@@ -126,7 +126,7 @@ t.test('each UDP flow is counted and recorded once', async (t) => {
         targets.map((host) => ({ host, port, name: host })),
       ),
     ]);
-    await proxy.settled();
+    await proxy.whenBindAttempted();
     const client = createSocket('udp4');
     t.teardown(() => client.close());
     client.send('ping', port, hosts.proxy);
@@ -170,7 +170,7 @@ t.test('a UDP flow reports a removed endpoint, a missing response, and a partiti
     };
     const proxy: UdpProxy = new UdpProxy({ ...dependencies, openLink: () => link });
     proxy.apply(listenersTo(hosts.dead));
-    await proxy.settled();
+    await proxy.whenBindAttempted();
     client.send('ping', port, hosts.proxy);
     while (datagramCount === 0) await sleep(5);
     proxy.stop();
@@ -200,16 +200,16 @@ t.test(
       ...dependencies,
       timers: world.timers,
       role: 'kube-proxy',
-      identifyClient: ({ source }, _isWatched, searching) => {
+      identifyClient: ({ source }, _isWatched, onSearch) => {
         const [address = '', clientPort] = source.split(':');
         socketPair.client = { address, port: Number(clientPort) };
-        searching(new Promise(() => undefined));
+        onSearch(new Promise(() => undefined));
         return {};
       },
     });
     const proxy = new TcpProxy({ ...dependencies, hops });
     proxy.apply([createListener(hosts.proxy, port, [{ name: 'web', host: hosts.pod, port }])]);
-    await proxy.settled();
+    await proxy.whenBindAttempted();
     const child = spawn(process.execPath, ['-e', `net.connect(${port}, '${hosts.proxy}').write('hi')`], {
       env: { POD_IP: '10.1.2.3' },
     });
@@ -248,7 +248,7 @@ t.test('a connection that a fault resets is counted as failed', async (t) => {
     server.close();
   });
   proxy.apply([createListener(hosts.proxy, port, [{ name: 'web-1', host: hosts.pod, port }])]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   const client = connect({ host: hosts.proxy, port }).resume();
   client.write('ask');
   t.match(await once(client, 'error'), [{ code: 'ECONNRESET' }]);

@@ -115,7 +115,7 @@ t.test('connections are distributed round robin', async (t) => {
   const { proxy } = startProxy(t);
   const port = await findFreePort();
   proxy.apply([createListener(port, backends)]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   const backendNames: string[] = [];
   for (let index = 0; index < 9; index += 1) backendNames.push(await backendNameAt(port));
   t.strictSame(backendNames, ['a', 'b', 'c', 'a', 'b', 'c', 'a', 'b', 'c']);
@@ -126,7 +126,7 @@ t.test('a client with session affinity stays with its backend', async (t) => {
   const { proxy } = startProxy(t);
   const port = await findFreePort();
   proxy.apply([createListener(port, backends, 60_000)]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   const firstBackend = await backendNameAt(port);
   t.strictSame([await backendNameAt(port), await backendNameAt(port)], [firstBackend, firstBackend]);
   proxy.apply([
@@ -145,7 +145,7 @@ t.test('connections skip a backend that refuses them, and are reset if all backe
   const { proxy } = startProxy(t);
   const port = await findFreePort();
   proxy.apply([createListener(port, [deadBackend, liveBackend, { ...deadBackend, port: 2 }])]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   const backendNames = await Promise.all(Array.from({ length: 12 }, () => backendNameAt(port)));
   t.strictSame(new Set(backendNames), new Set(['alive']));
   proxy.apply([createListener(port, [deadBackend])]);
@@ -157,7 +157,7 @@ t.test('changed endpoints apply to new connections; existing ones continue', asy
   const { proxy } = startProxy(t);
   const port = await findFreePort();
   proxy.apply([createListener(port, [a])]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   const existingClient = dial(port);
   t.equal(await existingClient.readLine(), 'a');
   proxy.apply([createListener(port, [b])]);
@@ -174,7 +174,7 @@ t.test(
     const { proxy } = startProxy(t, 400);
     const port = await findFreePort();
     proxy.apply([createListener(port, [a])]);
-    await proxy.settled();
+    await proxy.whenBindAttempted();
     const existingClient = dial(port);
     t.equal(await existingClient.readLine(), 'a');
     proxy.apply([]);
@@ -190,7 +190,7 @@ t.test('a connection outlives its Service, and keeps its address in use', async 
   const { proxy } = startProxy(t);
   const port = await findFreePort();
   proxy.apply([createListener(port, [await startBackend(t, 'a')])]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   const existingClient = dial(port);
   t.equal(await existingClient.readLine(), 'a');
   const timeouts = t.capture(world.timers, 'setTimeout');
@@ -209,16 +209,16 @@ t.test('connections that plain round robin would have sent to a dead backend cou
   const outcomes: string[] = [];
   const telemetry = silentTelemetry(world, 'kube-proxy', 'test');
   // With a stopped clock, the dead backend is tried once and then avoided.
-  const stopped = { ...world, clock: { ...world.clock, monotonicMs: () => 0 } };
+  const frozenWorld = { ...world, clock: { ...world.clock, monotonicMs: () => 0 } };
   const proxy = new TcpProxy({
-    world: stopped,
+    world: frozenWorld,
     telemetry,
     counter: { add: (_port, outcome) => outcomes.push(outcome) },
   });
   t.teardown(() => proxy.stop());
   const port = await findFreePort();
   proxy.apply([createListener(port, [{ host: '127.0.0.1', port: 1, name: 'dead' }, await startBackend(t, 'a')])]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   for (let index = 0; index < 4; index += 1) await backendNameAt(port);
   t.strictSame(outcomes, ['retried', 'succeeded', 'retried', 'succeeded'], 'one of two endpoints is dead');
 });
@@ -230,7 +230,7 @@ t.test('a NodePort that another process uses is logged once, and served when it 
   const port = await listen(otherServer, host, 0);
   const unusedPort = await findFreePort();
   proxy.apply([createListener(port, [a]), createListener(unusedPort, [a])]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   t.strictSame(proxy.boundAddresses(), [`${host}:${unusedPort}`], 'the other ports are served');
   await world.timers.sleep(600);
   const warnings = logLines.filter((line) => line.includes('in use'));
@@ -246,9 +246,9 @@ t.test('an address that this machine does not have is logged, and others are ser
   const a = await startBackend(t, 'a');
   const { proxy, logLines } = startProxy(t);
   const port = await findFreePort();
-  const unbindable = { ...createListener(port, [a]), host: '192.0.2.1', key: `192.0.2.1:${port}` };
-  proxy.apply([unbindable, createListener(port, [a])]);
-  await proxy.settled();
+  const unbindableListener = { ...createListener(port, [a]), host: '192.0.2.1', key: `192.0.2.1:${port}` };
+  proxy.apply([unbindableListener, createListener(port, [a])]);
+  await proxy.whenBindAttempted();
   t.equal(await backendNameAt(port), 'a');
   t.match(logLines.join(''), /"level":"warn".*192\.0\.2\.1.*cannot be bound/);
 });
@@ -261,7 +261,7 @@ t.test(
     const podIp = '127.96.7.8';
     const spec = { ...createListener(port, [{ host: podIp, port, name: 'pod' }]), afterBackend: true };
     proxy.apply([spec]);
-    await proxy.settled();
+    await proxy.whenBindAttempted();
     t.strictSame(proxy.boundAddresses(), []);
     const podServer = createServer((socket) => socket.end('pod\n'));
     t.teardown(() => podServer.close());
@@ -275,6 +275,6 @@ t.test('a hostPort does not wait for a pod in a separate network namespace', asy
   const { proxy } = startProxy(t);
   const port = await findFreePort();
   proxy.apply([{ ...createListener(port, [{ host: '192.0.2.7', port, name: 'pod' }]), afterBackend: true }]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   t.strictSame(proxy.boundAddresses(), [`${host}:${port}`]);
 });

@@ -12,7 +12,7 @@ import { type Forward, startEndpoint } from '../src/endpoint.js';
 
 const host = '127.0.0.1';
 
-async function serve(name: string): Promise<{ readonly address: Address; close(): void }> {
+async function startBackend(name: string): Promise<{ readonly address: Address; close(): void }> {
   const server = createServer((socket) => socket.end(name)).listen(0, host);
   await once(server, 'listening');
   return { address: { host, port: listeningPort(server) }, close: () => void server.close() };
@@ -20,7 +20,7 @@ async function serve(name: string): Promise<{ readonly address: Address; close()
 
 async function startTestEndpoint(t: Test, backend: Address) {
   // Open and close a server to find a free port for the endpoint.
-  const frontend = await serve('');
+  const frontend = await startBackend('');
   frontend.close();
   // The proxy uses real sockets. Only the debug service is in the simulated network.
   const simulation = createSimulation({ seed: 1 });
@@ -44,7 +44,7 @@ async function startTestEndpoint(t: Test, backend: Address) {
 }
 
 t.test('new connections follow a change of the apiserver list', async (t) => {
-  const [first, second] = [await serve('first'), await serve('second')];
+  const [first, second] = [await startBackend('first'), await startBackend('second')];
   t.teardown(first.close);
   t.teardown(second.close);
   const { frontend, forwards } = await startTestEndpoint(t, first.address);
@@ -60,10 +60,10 @@ t.test(
     await once(server, 'listening');
     t.teardown(() => void server.close());
     const { frontend, simulation, tracer } = await startTestEndpoint(t, { host, port: listeningPort(server) });
-    const waits: [string, number][] = [];
+    const recordedStalls: [string, number][] = [];
     tracer.recordStep = (step) => {
       if (step.kind === 'api.hung')
-        waits.push([step.subject, Math.round((step.untilMs ?? 0) - (step.timeMs ?? 0))]);
+        recordedStalls.push([step.subject, Math.round((step.untilMs ?? 0) - (step.timeMs ?? 0))]);
     };
     const openConnection = async (): Promise<{ client: Socket; backend: Socket }> => {
       const client = connect(frontend.address);
@@ -84,6 +84,6 @@ t.test(
       await simulation.run({ untilMs: simulation.nowMs + afterMs });
       await text(client);
     }
-    t.strictSame(waits, [['api/apiserver-0/handshakes', 3_000]]);
+    t.strictSame(recordedStalls, [['api/apiserver-0/handshakes', 3_000]]);
   },
 );

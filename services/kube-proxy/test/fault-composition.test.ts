@@ -29,13 +29,13 @@ function createPodFaults(world: World): PodFaults {
       status: { podIP: ip, podIPs: [{ ip }] },
     }),
   );
-  const source = { start: noop, stop: noop, addHandlers: noop, list: () => pods, synced: true };
+  const podSource = { start: noop, stop: noop, addHandlers: noop, list: () => pods, synced: true };
   return new PodFaults({
     world,
     telemetry: silentTelemetry(world, 'kube-proxy', 'kube-proxy-1'),
     nodeName: 'node-1',
     nodes: { get: noop, addHandlers: noop },
-    createPodInformer: () => ({ ...source, whenSynced: async () => undefined }),
+    createPodInformer: () => ({ ...podSource, whenSynced: async () => undefined }),
     watch: undefined,
   });
 }
@@ -96,8 +96,8 @@ t.test(
             fault: { ...pick(faultTemplates), ...podPair, oneWay: pick([true, false]) },
           });
         await faults.set(activeFaults);
-        const tcp = openLinkToDb(faults, 'TCP');
-        const streamMs = Math.round(tcp.delayMs('toBackend') + tcp.scheduleChunk('toBackend', packetBytes)());
+        const tcpLink = openLinkToDb(faults, 'TCP');
+        const streamMs = Math.round(tcpLink.delayMs('toBackend') + tcpLink.scheduleChunk('toBackend', packetBytes)());
         const datagramsMs: number[] = [];
         const startMs = simulation.nowMs + 1_000;
         const recordArrival = (): void => void datagramsMs.push(Math.round(simulation.nowMs - startMs));
@@ -105,7 +105,7 @@ t.test(
         simulation.schedule(1_000, send);
         simulation.schedule(1_000, send);
         await simulation.run({ untilMs: startMs + 5_000 });
-        observed.push({ datagramsMs, streamMs, resets: tcp.shouldReset('toBackend') });
+        observed.push({ datagramsMs, streamMs, resets: tcpLink.shouldReset('toBackend') });
         expected.push(expectedEffects(activeFaults));
       }
       t.strictSame(observed, expected, `seed ${seed}`);
@@ -116,14 +116,14 @@ t.test(
 t.test('after a fault is healed, queued data is delayed only by the remaining faults', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const faults = createPodFaults(simulation.world('node-1'));
-  const slow = await faults.add('f1', { kind: 'podLink', ...appToDb, bandwidthBytesPerSecond: 10 });
+  const bandwidthFault = await faults.add('f1', { kind: 'podLink', ...appToDb, bandwidthBytesPerSecond: 10 });
   await faults.add('f2', { kind: 'podDelay', ...appToDb, delayMs: 50 });
   const startMs = simulation.nowMs;
   const arrivalsMs: number[] = [];
   openLinkToDb(faults, 'UDP').forwardDatagram('toClient', packetBytes, () => arrivalsMs.push(simulation.nowMs - startMs));
   const holdMs = openLinkToDb(faults, 'TCP').scheduleChunk('toBackend', packetBytes);
   t.equal(holdMs(), 100_000);
-  await slow.heal();
+  await bandwidthFault.heal();
   await simulation.run({ untilMs: startMs + 1_000 });
   t.strictSame([holdMs(), arrivalsMs], [0, [50]]);
 });

@@ -6,7 +6,7 @@ import t from 'tap';
 import { diffTables } from '../src/nftables/table-change.js';
 import { buildFilterTable } from '../src/policy/filter-table.js';
 
-const table = 'ip kubelab_test';
+const tableName = 'ip kubelab_test';
 /**
  * Returns a pod whose app label is the first part of its name. Addresses below 100 are on the local node-1,
  * and the rest are on node-2.
@@ -50,23 +50,23 @@ t.test('a new pod changes elements of sets, but no rules', async (t) => {
   const [chain = ''] = [...oldTable.chains.keys()].filter((name) => name !== 'forward');
   const [set = ''] = [...oldTable.sets.keys()].filter((name) => name.startsWith('p') && name !== 'pods');
   t.strictSame(oldTable.chains.get(chain), [`ip saddr @${set} tcp dport 5432 return`, 'drop']);
-  t.strictSame(diffTables(table, oldTable, newTable), {
+  t.strictSame(diffTables(tableName, oldTable, newTable), {
     apply: [
-      `add element ${table} ${set} { 10.244.1.105 }`,
-      `add element ${table} pods { 10.244.1.4 }`,
-      `add element ${table} itself { 10.244.1.4 . 10.244.1.4 }`,
-      `add element ${table} ingress { 10.244.1.4 : jump ${chain} }`,
+      `add element ${tableName} ${set} { 10.244.1.105 }`,
+      `add element ${tableName} pods { 10.244.1.4 }`,
+      `add element ${tableName} itself { 10.244.1.4 . 10.244.1.4 }`,
+      `add element ${tableName} ingress { 10.244.1.4 : jump ${chain} }`,
     ].join('\n'),
     cleanUp: '',
   });
-  t.strictSame(diffTables(table, newTable, newTable), { apply: '', cleanUp: '' });
+  t.strictSame(diffTables(tableName, newTable, newTable), { apply: '', cleanUp: '' });
 });
 
 t.test('a changed policy gets a new chain, and the old one is deleted afterwards', async (t) => {
   const pods = [createPod('db-0', 2), createPod('web-0', 3)];
   const oldTable = buildRules([allowWebToDb], pods);
   const newTable = buildRules([createPolicy('db', { podSelector: {}, ingress: [] })], pods);
-  const { apply, cleanUp } = diffTables(table, oldTable, newTable);
+  const { apply, cleanUp } = diffTables(tableName, oldTable, newTable);
   t.match(apply, /^add chain ip kubelab_test (c\w+)\nadd rule ip kubelab_test \1 drop\n/);
   t.match(
     apply,
@@ -77,7 +77,7 @@ t.test('a changed policy gets a new chain, and the old one is deleted afterwards
 
 t.test('connections to pods of other nodes are checked only with checksOtherNodes', async (t) => {
   const pods = [createPod('web-0', 3), createPod('db-0', 104)];
-  const table = (checksOtherNodes: boolean) =>
+  const tableWithOption = (checksOtherNodes: boolean) =>
     buildFilterTable({
       index: new PolicyIndex({ policies: [allowWebToDb], pods, namespaces: [] }),
       checksOtherNodes,
@@ -86,10 +86,10 @@ t.test('connections to pods of other nodes are checked only with checksOtherNode
       isLocal: ({ spec }) => spec?.nodeName === 'node-1',
     });
   const isolatedAddresses = (checksOtherNodes: boolean) => [
-    ...(table(checksOtherNodes).sets.get('ingress')?.elements.keys() ?? []),
+    ...(tableWithOption(checksOtherNodes).sets.get('ingress')?.elements.keys() ?? []),
   ];
   t.strictSame([isolatedAddresses(false), isolatedAddresses(true)], [[], ['10.244.1.104']]);
-  t.strictSame([...(table(true).sets.get('pods')?.elements.keys() ?? [])], ['10.244.1.3']);
+  t.strictSame([...(tableWithOption(true).sets.get('pods')?.elements.keys() ?? [])], ['10.244.1.3']);
 });
 
 t.test('IPv6 packets between pods get the same rules', async (t) => {
@@ -129,7 +129,7 @@ t.test('IPv6 packets between pods get the same rules', async (t) => {
 });
 
 t.test('a table whose contents are unknown is deleted and recreated in one transaction', async (t) => {
-  const { apply } = diffTables(table, undefined, buildRules([allowWebToDb], [createPod('db-0', 2)]));
+  const { apply } = diffTables(tableName, undefined, buildRules([allowWebToDb], [createPod('db-0', 2)]));
   t.match(apply, /^add table ip kubelab_test\ndelete table ip kubelab_test\nadd table ip kubelab_test\n/);
   t.match(apply, /\nadd chain ip kubelab_test forward \{ type filter hook forward /);
 });

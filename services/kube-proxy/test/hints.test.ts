@@ -13,8 +13,8 @@ const createEndpoint = (lastOctet: string, options: Partial<Endpoint>): Endpoint
   conditions: { ready: true },
   ...options,
 });
-const zone = (name: string) => ({ hints: { forZones: [{ name }] } });
-const slice = (endpoints: Endpoint[]): EndpointSlice => ({
+const zoneHint = (name: string) => ({ hints: { forZones: [{ name }] } });
+const createSlice = (endpoints: Endpoint[]): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   metadata: { name: 'web-1', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
@@ -28,7 +28,7 @@ const chosenOctets = (endpoints: Endpoint[], options: { zone?: string; local?: b
   const policy = options.local === true ? { internalTrafficPolicy: 'Local' } : {};
   const [listener] = desiredListeners({
     services: [{ ...service, spec: { ...service.spec, ...policy } }],
-    slices: [slice(endpoints)],
+    slices: [createSlice(endpoints)],
     nodeName: 'node-1',
     zone: options.zone,
     nodePortHosts: [],
@@ -37,7 +37,7 @@ const chosenOctets = (endpoints: Endpoint[], options: { zone?: string; local?: b
 };
 
 t.test('zone hints apply if all ready endpoints have them and one names this zone', async (t) => {
-  const onePerZone = [createEndpoint('1', zone('a')), createEndpoint('2', zone('b'))];
+  const onePerZone = [createEndpoint('1', zoneHint('a')), createEndpoint('2', zoneHint('b'))];
   const cases: readonly (readonly [string, Endpoint[], { zone?: string; local?: boolean }, string[]])[] = [
     ['own zone', onePerZone, { zone: 'a' }, ['1']],
     ['no zone is known', onePerZone, {}, ['1', '2']],
@@ -52,8 +52,8 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
     [
       'the traffic policy Local overrides hints',
       [
-        createEndpoint('1', { ...zone('b'), nodeName: 'node-1' }),
-        createEndpoint('2', { ...zone('a'), nodeName: 'node-2' }),
+        createEndpoint('1', { ...zoneHint('b'), nodeName: 'node-1' }),
+        createEndpoint('2', { ...zoneHint('a'), nodeName: 'node-2' }),
       ],
       { zone: 'a', local: true },
       ['1'],
@@ -70,8 +70,8 @@ t.test('zone hints apply if all ready endpoints have them and one names this zon
     [
       'the zone has only terminating endpoints',
       [
-        createEndpoint('1', { ...zone('a'), conditions: { ready: false, serving: true, terminating: true } }),
-        createEndpoint('2', zone('b')),
+        createEndpoint('1', { ...zoneHint('a'), conditions: { ready: false, serving: true, terminating: true } }),
+        createEndpoint('2', zoneHint('b')),
       ],
       { zone: 'a' },
       ['2'],

@@ -6,7 +6,7 @@ import { HealthChecks } from '@kubelab/client';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { buildBalancerListeners, targetNodes } from '../src/load-balancer/listeners.js';
+import { buildBalancerListeners, selectTargetNodes } from '../src/load-balancer/listeners.js';
 import { NodeHealth } from '../src/load-balancer/node-health.js';
 import { publishStatusOf, publishedAddress, publishedAnnotation } from '../src/load-balancer/notice.js';
 import { parsePublishedPorts } from '../src/load-balancer/published-ports.js';
@@ -70,7 +70,7 @@ t.test('nodes that are excluded or created manually get no connections', async (
     status: { addresses: [{ type: 'InternalIP', address: '10.0.0.1' }] },
   });
   const exclusionLabels = { 'node.kubernetes.io/exclude-from-external-load-balancers': '' };
-  const targets = targetNodes([node('node-1'), node('node-2', exclusionLabels), node('mine')], ['node-1', 'node-2']);
+  const targets = selectTargetNodes([node('node-1'), node('node-2', exclusionLabels), node('mine')], ['node-1', 'node-2']);
   t.strictSame(targets, [{ name: 'node-1', host: '10.0.0.1' }]);
 });
 
@@ -119,12 +119,12 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
   health.setNodes(nodes);
   const proxy = new TcpProxy({ world, health, telemetry: silentTelemetry(world, 'load-balancer', 'test') });
   t.teardown(() => proxy.stop());
-  const serve = (to: readonly Backend[]) => {
+  const applyBackends = (to: readonly Backend[]) => {
     const preferred = { backends: backends.slice(0, 2) };
     proxy.apply([{ ...frontend, key: 'front', service: 'web', backends: to, preferred, affinityMs: undefined }]);
   };
-  serve(backends);
-  await proxy.settled();
+  applyBackends(backends);
+  await proxy.whenBindAttempted();
   const reachedNodes = async () => {
     nowMs += 60_000;
     const responses = await Promise.all([1, 2, 3, 4].map(() => text(connect(frontend)).catch(() => 'refused')));
@@ -141,7 +141,7 @@ t.test('nodes that fail health checks are avoided, even if they accept connectio
   t.equal(await reachedNodes(), 'node-1 node-2', 'if all checks fail, they are ignored');
   failureStates.delete('kube-proxy of node-3');
   t.equal(await reachedNodes(), 'node-3', 'a node without pods is used if it is the only healthy node');
-  serve(backends.slice(0, 2));
+  applyBackends(backends.slice(0, 2));
   t.equal(await reachedNodes(), 'refused', 'with the policy Local, a node without pods is not used');
   failureStates.clear();
   failureStates.set('kube-proxy of node-1', 'paused');

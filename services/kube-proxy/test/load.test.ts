@@ -60,12 +60,12 @@ async function startProxy(t: Test) {
   await new Promise((resolve) => portHolder.close(resolve));
   const proxy = new TcpProxy({ world, telemetry: silentTelemetry(world, 'kube-proxy', 'test') });
   t.teardown(() => proxy.stop());
-  const serve = async (backends: readonly Backend[]) => {
+  const setBackends = async (backends: readonly Backend[]) => {
     const key = `${host}:${port}`;
     proxy.apply([{ key, host, port, service: 'default/test', backends, affinityMs: undefined }]);
-    await proxy.settled();
+    await proxy.whenBindAttempted();
   };
-  return { port, serve };
+  return { port, setBackends };
 }
 
 /**
@@ -84,9 +84,9 @@ function sendRequest(port: number, text: string | Uint8Array): Promise<string> {
 }
 
 t.test('requests of 200 clients succeed while endpoints change', async (t) => {
-  const { port, serve } = await startProxy(t);
+  const { port, setBackends } = await startProxy(t);
   let backends = await Promise.all([1, 2, 3].map(() => startBackend(t, echo)));
-  await serve(backends);
+  await setBackends(backends);
   let isStopped = false;
   let responseCount = 0;
   const failedResponses: string[] = [];
@@ -101,7 +101,7 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
   for (let round = 0; round < 10; round += 1) {
     const [oldBackend, ...otherBackends] = backends;
     backends = [...otherBackends, await startBackend(t, echo)];
-    await serve(backends);
+    await setBackends(backends);
     // Close the removed backend a little later, once it has accepted the connections in flight.
     await world.timers.sleep(50);
     oldBackend?.close();
@@ -116,9 +116,9 @@ t.test('requests of 200 clients succeed while endpoints change', async (t) => {
 });
 
 t.test('killing an endpoint breaks only the connections to it', async (t) => {
-  const { port, serve } = await startProxy(t);
+  const { port, setBackends } = await startProxy(t);
   const backends = await Promise.all([1, 2].map(() => startBackend(t, echo)));
-  await serve(backends);
+  await setBackends(backends);
   const clients = Array.from({ length: 20 }, () => connect({ host, port }));
   const errors = new Map<Socket, string>();
   for (const client of clients) client.on('error', ({ message }) => errors.set(client, message));
@@ -141,7 +141,7 @@ t.test('killing an endpoint breaks only the connections to it', async (t) => {
 });
 
 t.test('large, random, half-open and slow connections do not affect others', async (t) => {
-  const { port, serve } = await startProxy(t);
+  const { port, setBackends } = await startProxy(t);
   const largeResponse = Buffer.alloc(50_000_000, 'large');
   const server = await startBackend(t, (socket) => {
     socket.once('data', (data) => {
@@ -152,32 +152,32 @@ t.test('large, random, half-open and slow connections do not affect others', asy
       }
     });
   });
-  await serve([server]);
+  await setBackends([server]);
   const bytes = Buffer.from(Array.from({ length: 300_000 }, () => world.random.int(256)));
   t.equal(await sendRequest(port, bytes), bytes.toString('latin1'), 'every byte arrives, in order');
   const idleClients = Array.from({ length: 100 }, () => connect({ host, port }));
-  const slow = Array.from({ length: 20 }, () => {
+  const slowClients = Array.from({ length: 20 }, () => {
     const socket = connect({ host, port });
     socket.write('large');
     return socket.pause();
   });
-  for (const socket of [...idleClients, ...slow]) socket.on('error', () => undefined);
+  for (const socket of [...idleClients, ...slowClients]) socket.on('error', () => undefined);
   await world.timers.sleep(200);
   const { arrayBuffers } = process.memoryUsage();
   t.ok(arrayBuffers < largeResponse.length + 30_000_000, `${arrayBuffers} bytes in memory`);
   t.equal(await sendRequest(port, 'quick'), 'quick');
   t.equal((await sendRequest(port, 'large')).length, largeResponse.length);
-  for (const socket of [...idleClients, ...slow]) socket.destroy();
+  for (const socket of [...idleClients, ...slowClients]) socket.destroy();
   while (server.sockets.size > 0) await world.timers.sleep(5);
   t.pass('the backend connections close when the clients disconnect');
 });
 
 t.test('a client gets the response even if the server closes the connection during the upload', async (t) => {
-  const { port, serve } = await startProxy(t);
+  const { port, setBackends } = await startProxy(t);
   const server = await startBackend(t, (socket) => {
     socket.once('data', () => socket.pause().write('too large', () => socket.destroy()));
   });
-  await serve([server]);
+  await setBackends([server]);
   const upload = Buffer.alloc(2_000_000);
   for (let count = 0; count < 50; count += 1) {
     const client = connect({ host, port }).on('error', () => undefined);
@@ -201,7 +201,7 @@ t.test('without Node.js internals, the proxy falls back to ordinary sockets', as
       connect: SocketStream.connect,
       chooseBackend: () => target,
       onConnected: () => undefined,
-      settled: () => undefined,
+      onOutcome: () => undefined,
       onClosed: () => closeEvents.push('closed'),
     };
     new TcpConnection(client, options, 0).dial();

@@ -33,7 +33,7 @@ t.test('when a kube-proxy exits, another on the machine immediately takes over i
     const neighbours = new LocalNeighbours(world, hubAddress);
     const proxy = new TcpProxy({ world, neighbours, telemetry: silentTelemetry(world, 'kube-proxy', 'a') });
     proxy.apply(listeners);
-    await proxy.settled();
+    await proxy.whenBindAttempted();
     return {
       proxy,
       stop: () => {
@@ -73,7 +73,7 @@ t.test('a healthCheckNodePort responds like in Kubernetes', async (t) => {
   const port = await findFreePort();
   const sendRequest = async (localEndpoints: number) => {
     server.apply([{ namespace: 'default', name: 'web', port, localEndpoints }]);
-    await server.settled();
+    await server.whenBindAttempted();
     return new Promise((resolve, reject) => {
       const httpRequest = request({ host, port, path: '/healthz', agent: false }, (response) => {
         let text = '';
@@ -108,7 +108,7 @@ t.test('a healthCheckNodePort responds in both IP families', async (t) => {
     const server = new HealthCheckServer({ world, log, host });
     t.teardown(() => server.stop());
     server.apply([{ namespace: 'default', name: 'web', port, localEndpoints: 1 }]);
-    await server.settled();
+    await server.whenBindAttempted();
   }
   for (const address of ['127.0.0.1', '[::1]'])
     t.equal((await fetch(`http://${address}:${port}/healthz`)).status, 200, address);

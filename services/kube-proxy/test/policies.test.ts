@@ -33,7 +33,7 @@ const createEndpoint = (address: string, nodeName: string, conditions = {}): End
   nodeName,
 });
 
-const slice = (endpoints: Endpoint[], addressType = 'IPv4'): EndpointSlice => ({
+const createSlice = (endpoints: Endpoint[], addressType = 'IPv4'): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   metadata: { name: 'web-1', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
@@ -50,7 +50,7 @@ const routesOf = (
 ) =>
   desiredListeners({
     services,
-    slices: [slice(endpoints), slice([createEndpoint('fd00::1', 'node-1')], 'IPv6')],
+    slices: [createSlice(endpoints), createSlice([createEndpoint('fd00::1', 'node-1')], 'IPv6')],
     nodeName: 'node-1',
     nodePortHosts: ['0.0.0.0'],
     ...overrides,
@@ -121,9 +121,9 @@ t.test('externalTrafficPolicy Local: external clients use only the endpoints on 
     allRoutes[2],
     'a client with the load balancer IP as its source uses all endpoints',
   );
-  const shared = { ownHosts: ['127.32.0.1'], nodePortHosts: ['127.32.0.1', '127.0.0.1'] };
+  const sharedNetworkInput = { ownHosts: ['127.32.0.1'], nodePortHosts: ['127.32.0.1', '127.0.0.1'] };
   t.strictSame(
-    routesOf([balancerService], onBothNodes, shared),
+    routesOf([balancerService], onBothNodes, sharedNetworkInput),
     ['10.96.0.9:80 1.1 1.2', '127.32.0.1:30080 1.1', '127.0.0.1:30080 1.1 1.2', '10.97.0.1:80 1.1 1.2'],
     'an address that all nodes share leads to the endpoints of all nodes',
   );
@@ -139,7 +139,7 @@ t.test('internalTrafficPolicy Local affects only the ClusterIP', async (t) => {
 });
 
 t.test('at an address that nodes share, the node of the client determines the endpoints', async (t) => {
-  const shared = {
+  const sharedNetworkInput = {
     ownHosts: ['127.32.0.1'],
     nodePortHosts: [],
     places: [
@@ -149,7 +149,7 @@ t.test('at an address that nodes share, the node of the client determines the en
     ],
   };
   const internalLocalService = createService({ internalTrafficPolicy: 'Local' });
-  const routesFor = (client: string) => routesOf([internalLocalService], onBothNodes, { ...shared, client });
+  const routesFor = (client: string) => routesOf([internalLocalService], onBothNodes, { ...sharedNetworkInput, client });
   t.strictSame(routesFor('127.64.1.7'), ['10.96.0.9:80 1.1']);
   t.strictSame(routesFor('127.64.2.7'), ['10.96.0.9:80 1.2']);
   t.strictSame(routesFor('127.64.3.7'), ['10.96.0.9:80']);
@@ -161,15 +161,15 @@ t.test('at an address that nodes share, the node of the client determines the en
 });
 
 t.test('terminating endpoints are used if none is ready, for each traffic policy separately', async (t) => {
-  const terminating = createEndpoint('1.1', 'node-1', { ready: false, terminating: true });
-  const unready = createEndpoint('1.3', 'node-1', { ready: false, serving: false });
-  t.strictSame(routesOf([createService(localPolicySpec)], [terminating, unready, createEndpoint('1.2', 'node-2')]), [
+  const terminatingEndpoint = createEndpoint('1.1', 'node-1', { ready: false, terminating: true });
+  const unreadyEndpoint = createEndpoint('1.3', 'node-1', { ready: false, serving: false });
+  t.strictSame(routesOf([createService(localPolicySpec)], [terminatingEndpoint, unreadyEndpoint, createEndpoint('1.2', 'node-2')]), [
     '10.96.0.9:80 1.2',
     '0.0.0.0:30080 1.1',
   ]);
   const [firstListener] = desiredListeners({
     services: [createService({})],
-    slices: [slice([terminating, unready, createEndpoint('1.2', 'node-2')])],
+    slices: [createSlice([terminatingEndpoint, unreadyEndpoint, createEndpoint('1.2', 'node-2')])],
     nodeName: 'node-1',
     nodePortHosts: [],
   });
@@ -197,7 +197,7 @@ t.test('a health check counts the ready endpoints of the node', async (t) => {
     healthChecks({
       services,
       nodeName,
-      slices: [slice([...onBothNodes, createEndpoint('1.3', 'node-1', { ready: false })])],
+      slices: [createSlice([...onBothNodes, createEndpoint('1.3', 'node-1', { ready: false })])],
     });
   const expectedFields = { namespace: 'default', name: 'web', port: 31_000 };
   t.strictSame(healthChecksOn('node-1'), [{ ...expectedFields, localEndpoints: 1 }]);

@@ -8,7 +8,7 @@ import { PolicyIndex } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { verdictOn } from '../src/policy/permits.js';
+import { evaluatePolicies } from '../src/policy/permits.js';
 import { SocketOwners } from '../src/policy/socket-owners.adapter.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 
@@ -35,7 +35,7 @@ const allowOnlyWeb: NetworkPolicy = {
 const pods = [createPod('web', '127.64.8.2'), createPod('other', '127.64.8.3'), createPod('db', '127.64.8.4')];
 const policyIndex = new PolicyIndex({ policies: [allowOnlyWeb], pods, namespaces: [] });
 
-const isPermitted = (...args: Parameters<typeof verdictOn>) => verdictOn(...args)?.allowed ?? true;
+const isPermitted = (...args: Parameters<typeof evaluatePolicies>) => evaluatePolicies(...args)?.allowed ?? true;
 
 const clientCases: readonly (readonly [title: string, client: string, isPermitted: boolean])[] = [
   ['a pod that a rule allows', '127.64.8.2', true],
@@ -101,7 +101,7 @@ t.test('the proxy resets a connection that the policies forbid', async (t) => {
   });
   const listener = { key: `${clusterIp}:${port}`, host: clusterIp, port, service: 'default/db' };
   proxy.apply([{ ...listener, backends: [backend], affinityMs: undefined }]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   const requestFrom = (localAddress: string): Promise<string> =>
     new Promise((resolve) => {
       const socket = connect({ host: clusterIp, port, localAddress });
@@ -135,7 +135,7 @@ t.test('the pod of a UDP client is found by the port of its socket', async (t) =
     child.stdout.once('data', (data) => resolve(Number(String(data)))),
   );
   const owners = new SocketOwners(world.clock);
-  const to = { service: { address: clusterIp, port: 53 }, protocol: 'UDP' } as const;
-  t.equal(owners.findPodAddress({ client: { address: '127.0.0.1', port }, ...to }), '127.64.8.3');
-  t.equal(owners.findPodAddress({ client: { address: '127.0.0.1', port: 1 }, ...to }), undefined);
+  const destination = { service: { address: clusterIp, port: 53 }, protocol: 'UDP' } as const;
+  t.equal(owners.findPodAddress({ client: { address: '127.0.0.1', port }, ...destination }), '127.64.8.3');
+  t.equal(owners.findPodAddress({ client: { address: '127.0.0.1', port: 1 }, ...destination }), undefined);
 });

@@ -44,12 +44,12 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
     port: portOf(server),
     name: 'b',
   }));
-  const createListener = (to: DesiredListener['backends']): DesiredListener => ({
+  const createListener = (targets: DesiredListener['backends']): DesiredListener => ({
     key: `127.96.7.1:${port}`,
     host: '127.96.7.1',
     port,
     service: 'default/test',
-    backends: to,
+    backends: targets,
     affinityMs: undefined,
   });
   const telemetry = createTelemetry({
@@ -67,7 +67,7 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
     for (const server of servers) server.close();
   });
   proxy.apply([createListener(backends)]);
-  await proxy.settled();
+  await proxy.whenBindAttempted();
   t.strictSame(
     new Set([await sendRequest(port), await sendRequest(port)]),
     new Set(['127.64.9.2', '127.64.9.3']),
@@ -85,10 +85,10 @@ t.test('connections use round robin, skip a dead backend, and are refused withou
   const balancer = new TcpProxy({ world, telemetry, counter, listensAlways: true });
   t.teardown(() => balancer.stop());
   balancer.apply([createListener([])]);
-  await balancer.settled();
+  await balancer.whenBindAttempted();
   t.equal(await sendRequest(port), 'ECONNRESET');
   counter.flush();
   const lines = telemetry.journal.read('connections', 0, 10_000)?.lines ?? [];
-  const sum = (field: string) => lines.reduce((total, line) => total + (JSON.parse(line)[field] ?? 0), 0);
-  t.strictSame(['succeeded', 'failed', 'denied'].map(sum), [4, 3, 1], 'each connection counts once');
+  const sumField = (field: string) => lines.reduce((total, line) => total + (JSON.parse(line)[field] ?? 0), 0);
+  t.strictSame(['succeeded', 'failed', 'denied'].map(sumField), [4, 3, 1], 'each connection counts once');
 });

@@ -2,10 +2,10 @@
 
 import { type EndpointSlice, parseCidr, type Service, type ServiceSpec } from '@kubelab/api';
 import t from 'tap';
-import { isInKernel, serviceTable } from '../src/nftables/service-table.js';
+import { isInKernel, buildServiceTable } from '../src/nftables/service-table.js';
 import type { NftTable } from '../src/nftables/table.js';
 import { diffTables } from '../src/nftables/table-change.js';
-import { staleFlows } from '../src/nftables/udp-flows.js';
+import { findStaleFlows } from '../src/nftables/udp-flows.js';
 import { desiredListeners } from '../src/rules/rules.js';
 
 const createService = (spec: Partial<ServiceSpec>, overrides: Partial<Service> = {}): Service => ({
@@ -16,7 +16,7 @@ const createService = (spec: Partial<ServiceSpec>, overrides: Partial<Service> =
   ...overrides,
 });
 /** `pods` maps each address to its node's name, or to '' for an address outside of the cluster. */
-const slice = (pods: Readonly<Record<string, string>>, port = 8080, protocol = 'TCP'): EndpointSlice => ({
+const createSlice = (pods: Readonly<Record<string, string>>, port = 8080, protocol = 'TCP'): EndpointSlice => ({
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   metadata: { name: 'web-1', namespace: 'default', labels: { 'kubernetes.io/service-name': 'web' } },
@@ -38,8 +38,8 @@ function listenersOf(services: readonly Service[], slices: readonly EndpointSlic
   });
 }
 
-function tableOf(services: readonly Service[], slices: readonly EndpointSlice[]): NftTable {
-  return serviceTable({
+function buildTable(services: readonly Service[], slices: readonly EndpointSlice[]): NftTable {
+  return buildServiceTable({
     nodeName: 'node-1',
     nodeIp: '192.0.2.1',
     localPodCidrs: ['10.244.1.0/24'],
@@ -52,7 +52,7 @@ function tableOf(services: readonly Service[], slices: readonly EndpointSlice[])
  * Formats the set elements and chain rules that Services add. Hashes in names are replaced by #1, #2 and so
  * on.
  */
-function textOf({ sets, chains }: NftTable): string[] {
+function formatServiceRules({ sets, chains }: NftTable): string[] {
   const hashes: string[] = [];
   const lines = [
     ...[...sets].flatMap(([name, { more = '', elements }]) => {
@@ -76,7 +76,7 @@ const masqueradeMark = 'meta mark set meta mark or 0x4000';
 
 t.test('an endpoint is chosen at random; masquerading applies only if replies would be lost', async (t) => {
   const pods = { '10.244.1.2': 'node-1', '10.244.2.2': 'node-2', '198.51.100.1': '' };
-  t.strictSame(textOf(tableOf([createService({})], [slice(pods)])), [
+  t.strictSame(formatServiceRules(buildTable([createService({})], [createSlice(pods)])), [
     'service-ips: 10.96.0.7 . tcp . 80 : goto service-#1-default/web/tcp/http',
     `endpoint-#2-default/web/tcp/http__10.244.1.2/8080: ip saddr 10.244.1.2 ${masqueradeMark}`,
     `endpoint-#2-default/web/tcp/http__10.244.1.2/8080: fib saddr type local ${masqueradeMark}`,
@@ -93,11 +93,11 @@ t.test('an endpoint is chosen at random; masquerading applies only if replies wo
 });
 
 t.test('sessionAffinity: a client keeps its endpoint until the timeout', async (t) => {
-  const sticky = createService({
+  const stickyService = createService({
     sessionAffinity: 'ClientIP',
     sessionAffinityConfig: { clientIP: { timeoutSeconds: 60 } },
   });
-  t.strictSame(textOf(tableOf([sticky], [slice({ '10.244.2.2': 'node-2' })])), [
+  t.strictSame(formatServiceRules(buildTable([stickyService], [createSlice({ '10.244.2.2': 'node-2' })])), [
     'service-ips: 10.96.0.7 . tcp . 80 : goto service-#1-default/web/tcp/http',
     'affinity-#2: flags dynamic,timeout; timeout 60s;',
     `endpoint-#3-default/web/tcp/http__10.244.2.2/8080: ip saddr != @own-pods ${masqueradeMark}`,
@@ -113,7 +113,7 @@ t.test(
   async (t) => {
     const ports = [{ name: 'http', port: 80, nodePort: 30_080 }];
     const nodePortService = createService({ ports, type: 'NodePort' });
-    t.strictSame(textOf(tableOf([nodePortService], [])), [
+    t.strictSame(formatServiceRules(buildTable([nodePortService], [])), [
       'no-endpoint-services: 10.96.0.7 . tcp . 80 : goto reject-chain',
       'no-endpoint-nodeports: tcp . 30080 : goto reject-chain',
     ]);
@@ -123,15 +123,15 @@ t.test(
       internalTrafficPolicy: 'Local',
       externalTrafficPolicy: 'Local',
     });
-    const table = textOf(tableOf([localPolicyService], [slice({ '10.244.2.2': 'node-2' })]));
-    const [nodePortRule = ''] = table.filter((line) => line.startsWith('service-nodeports'));
+    const ruleLines = formatServiceRules(buildTable([localPolicyService], [createSlice({ '10.244.2.2': 'node-2' })]));
+    const [nodePortRule = ''] = ruleLines.filter((line) => line.startsWith('service-nodeports'));
     t.strictSame(
-      table.filter((line) => line.startsWith('no-endpoint')),
+      ruleLines.filter((line) => line.startsWith('no-endpoint')),
       ['no-endpoint-services: 10.96.0.7 . tcp . 80 : drop', 'no-endpoint-nodeports: tcp . 30080 : drop'],
     );
     t.match(nodePortRule, /^service-nodeports: tcp \. 30080 : goto external-#1-/);
     t.strictSame(
-      table
+      ruleLines
         .filter((line) => line.startsWith('external-'))
         .map((line) => line.replace(/^.*?: (.*) goto .*/, '$1')),
       [
@@ -153,7 +153,7 @@ t.test('loadBalancerSourceRanges apply to the node itself, too', async (t) => {
       { status: { loadBalancer: { ingress: [{ ip: '10.97.0.1' }] } } },
     );
   const firewallRulesFor = (ranges: string[]) =>
-    textOf(tableOf([createBalancerService(ranges)], [slice({ '10.244.1.2': 'node-1' })]))
+    formatServiceRules(buildTable([createBalancerService(ranges)], [createSlice({ '10.244.1.2': 'node-1' })]))
       .filter((line) => line.startsWith('firewall-#'))
       .map((line) => line.replace(/^.*?: /, ''));
   t.strictSame(firewallRulesFor(['203.0.113.0/24']), ['ip saddr 203.0.113.0/24 return', 'drop']);
@@ -181,8 +181,8 @@ t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t
     },
     { status: { loadBalancer: { ingress: loadBalancerIps.map((ip) => ({ ip })) } } },
   );
-  const slices = [slice({ '10.244.1.2': 'node-1', '10.244.2.2': 'node-2' })];
-  const ipv6Slice = slice({ 'fd00:1::2': 'node-1', 'fd00:2::2': 'node-2' });
+  const slices = [createSlice({ '10.244.1.2': 'node-1', '10.244.2.2': 'node-2' })];
+  const ipv6Slice = createSlice({ 'fd00:1::2': 'node-1', 'fd00:2::2': 'node-2' });
   const commandsFor = (nodeIp: string, localPods: string, nodePortHost: string) => {
     const insideSources = [`${nodeIp}/${nodeIp.includes(':') ? 128 : 32}`, localPods];
     const listeners = desiredListeners({
@@ -193,7 +193,7 @@ t.test('the IPv6 rules match the IPv4 rules, apart from the addresses', async (t
       insideSources: insideSources.flatMap((text) => parseCidr(text) ?? []),
     }).filter(({ host }) => host.includes(':') === nodeIp.includes(':'));
     const input = { nodeName: 'node-1', nodeIp, localPodCidrs: [localPods], colocatedNodes: new Map(), listeners };
-    return diffTables('TABLE', undefined, serviceTable(input))
+    return diffTables('TABLE', undefined, buildServiceTable(input))
       .apply.replace(/-[0-9a-f]{16}\b/g, '')
       .replace(/\{ 0 : .*/g, '');
   };
@@ -232,7 +232,7 @@ t.test('listeners and endpoints on loopback addresses are left out of the kernel
     desiredListeners({
       nodeName: 'node-1',
       nodePortHosts: ['10.64.1.1', '127.0.0.1'],
-      slices: [slice({ [endpoint]: '' })],
+      slices: [createSlice({ [endpoint]: '' })],
       services: [createService({ ports, type: 'NodePort' })],
     })
       .filter(isInKernel)
@@ -246,7 +246,7 @@ t.test('text that is not an address does not get into the rules', async (t) => {
     { type: 'LoadBalancer' },
     { status: { loadBalancer: { ingress: [{ ip: '10.97.0.1 }\nflush ruleset' }, { ip: 'pending' }] } } },
   );
-  const { sets } = tableOf([balancerService], [slice({ '10.244.1.2': 'node-1' })]);
+  const { sets } = buildTable([balancerService], [createSlice({ '10.244.1.2': 'node-1' })]);
   t.strictSame([...(sets.get('service-ips')?.elements.keys() ?? [])], ['10.96.0.7 . tcp . 80']);
 });
 
@@ -256,7 +256,7 @@ t.test('a new endpoint changes one element, and adds chains', async (t) => {
     { metadata: { name: 'db', namespace: 'default' } },
   );
   const tableWithPods = (pods: Readonly<Record<string, string>>) =>
-    tableOf([createService({}), otherService], [slice(pods)]);
+    buildTable([createService({}), otherService], [createSlice(pods)]);
   const [oldTable, newTable] = [
     tableWithPods({ '10.244.1.2': 'node-1' }),
     tableWithPods({ '10.244.1.2': 'node-1', '10.244.1.3': 'node-1' }),
@@ -298,8 +298,8 @@ t.test('UDP flows to removed endpoints are found', async (t) => {
     conntrackEntry('198.51.100.7:30053', '198.51.100.7'),
     '',
   ];
-  const listeners = listenersOf([dns], [slice({ '10.244.1.2': 'node-1' }, 5353, 'UDP')]);
-  t.strictSame(staleFlows(entries.join('\n'), listeners), [
+  const listeners = listenersOf([dns], [createSlice({ '10.244.1.2': 'node-1' }, 5353, 'UDP')]);
+  t.strictSame(findStaleFlows(entries.join('\n'), listeners), [
     { host: '10.96.0.7', port: 53, endpoint: '10.244.1.3' },
     { host: '10.96.0.7', port: 53, endpoint: '10.96.0.7' },
     { host: '192.0.2.1', port: 30_053, endpoint: '10.244.1.3' },

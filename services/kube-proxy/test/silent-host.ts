@@ -12,7 +12,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Link } from '../src/proxy/link.js';
-import { SilenceMirror } from '../src/proxy/silence-mirror.adapter.js';
+import { StallPropagator } from '../src/proxy/silence-mirror.adapter.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 
 interface Result {
@@ -73,16 +73,16 @@ await once(connect(7000, 'fd09::2').end().resume(), 'close');
 let isDisconnected = false;
 const world = createRealWorld({ host: 'near' });
 const telemetry = silentTelemetry(world, 'kube-proxy', 'near');
-const mirror = new SilenceMirror(world.timers, telemetry.log);
+const mirror = new StallPropagator(world.timers, telemetry.log);
 const link: Link = {
   delayMs: () => (isDisconnected ? Number.POSITIVE_INFINITY : 0),
-  isUnaffected(way) {
-    return this.delayMs(way) === 0;
+  isUnaffected(direction) {
+    return this.delayMs(direction) === 0;
   },
   scheduleChunk: () => () => 0,
   shouldReset: () => false,
   forwardDatagram: () => false,
-  wait: (_waitMs, then) => world.timers.setTimeout(then, 100),
+  wait: (_waitMs, callback) => world.timers.setTimeout(callback, 100),
   monotonicMs: () => performance.now(),
 };
 const proxy = new TcpProxy({
@@ -105,7 +105,7 @@ proxy.apply([
   createListener(localIp, 7003, remoteIp),
   createListener(localIp, 7004, localIp),
 ]);
-await proxy.settled();
+await proxy.whenBindAttempted();
 const server = createServer().listen(7000, localIp);
 
 const connectionPaths: Record<string, () => Promise<Socket>> = {
@@ -123,14 +123,14 @@ const connectionPaths: Record<string, () => Promise<Socket>> = {
 async function observeOutcome(socket: Socket, writes: string | undefined): Promise<Result> {
   const startMs = performance.now();
   if (writes !== undefined) socket.write('a');
-  const writing = setInterval(() => writes === 'often' && isDisconnected && socket.write('a'), 200);
+  const writeTimer = setInterval(() => writes === 'often' && isDisconnected && socket.write('a'), 200);
   const finalWrite = setTimeout(() => socket.write('z'), outageMs + 2_000);
   const outcome = await new Promise<string>((resolve) => {
     socket.on('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
     socket.on('end', () => resolve('closed'));
     socket.on('data', () => socket.bytesRead === socket.bytesWritten && resolve('survived'));
   });
-  clearInterval(writing);
+  clearInterval(writeTimer);
   clearTimeout(finalWrite);
   return { outcome, afterMs: Math.round(performance.now() - startMs) };
 }

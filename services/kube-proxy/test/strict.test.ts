@@ -5,7 +5,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { serviceTable } from '../src/nftables/service-table.js';
+import { buildServiceTable } from '../src/nftables/service-table.js';
 import { diffTables } from '../src/nftables/table-change.js';
 import { Balancer } from '../src/proxy/balancer.js';
 import type { Backend } from '../src/rules/endpoints.js';
@@ -68,8 +68,8 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
     return;
   }
   const findSynDestinations = async (pinsHandshakes: boolean) => {
-    const tableTo = (backend: Backend) =>
-      serviceTable({
+    const tableForBackend = (backend: Backend) =>
+      buildServiceTable({
         listeners: [{ ...listener, backends: [backend] }],
         nodeName: 'node-1',
         nodeIp: '10.244.1.1',
@@ -77,8 +77,8 @@ t.test('a retransmitted SYN goes to the same endpoint, even without a conntrack 
         colocatedNodes: new Map(),
         pinsHandshakes,
       });
-    const initialRules = diffTables('ip proxy', undefined, tableTo(deadBackend)).apply;
-    const ruleUpdate = diffTables('ip proxy', tableTo(deadBackend), tableTo(healthyBackend)).apply;
+    const initialRules = diffTables('ip proxy', undefined, tableForBackend(deadBackend)).apply;
+    const ruleUpdate = diffTables('ip proxy', tableForBackend(deadBackend), tableForBackend(healthyBackend)).apply;
     const args = [...unshareFlags, 'bash', '-c', handshakeScript, 'bash', initialRules, ruleUpdate];
     const { stdout } = await promisify(execFile)('unshare', args, { env, timeout: 25_000 });
     return stdout.match(/10\.[\d.]+/g)?.sort();

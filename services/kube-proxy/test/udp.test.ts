@@ -88,20 +88,20 @@ async function startProxy(t: Test, flowsMax?: number) {
   const proxy = new UdpProxy({ world, telemetry, ...(flowsMax === undefined ? {} : { flowsMax }) });
   t.teardown(() => proxy.stop());
   const port = await findFreePort(t);
-  const serve = async (backends: readonly Backend[], overrides: Partial<DesiredListener> = {}) => {
+  const setBackends = async (backends: readonly Backend[], overrides: Partial<DesiredListener> = {}) => {
     const key = `${host}:${port}/UDP`;
     proxy.apply([
       { key, protocol: 'UDP', host, port, service: 'default/test', backends, affinityMs: undefined, ...overrides },
     ]);
-    await proxy.settled();
+    await proxy.whenBindAttempted();
   };
-  return { proxy, port, serve };
+  return { proxy, port, setBackends };
 }
 
 t.test('each UDP client keeps its backend, and gets its own responses', async (t) => {
   const backends = await Promise.all(['a', 'b'].map((name) => startBackend(t, name)));
-  const { port, serve, proxy } = await startProxy(t);
-  await serve(backends);
+  const { port, setBackends, proxy } = await startProxy(t);
+  await setBackends(backends);
   const [sendFromFirst, sendFromSecond] = [await connectClient(t, port), await connectClient(t, port)];
   t.strictSame(await Promise.all([sendFromFirst('1'), sendFromSecond('2')]), ['a:1', 'b:2']);
   t.strictSame(await Promise.all([sendFromFirst('3'), sendFromSecond('4')]), ['a:3', 'b:4']);
@@ -112,13 +112,13 @@ t.test('each UDP client keeps its backend, and gets its own responses', async (t
 
 t.test('a datagram that an endpoint refuses is sent to another one', async (t) => {
   const [a, b] = await Promise.all([startBackend(t, 'a'), startBackend(t, 'b')]);
-  const { port, serve, proxy } = await startProxy(t);
+  const { port, setBackends, proxy } = await startProxy(t);
   a.stop();
-  await serve([a, b]);
+  await setBackends([a, b]);
   const request = await connectClient(t, port);
   t.equal(await request('1'), 'b:1', 'the first datagram of a flow');
   const c = await startBackend(t, 'c');
-  await serve([b, c]);
+  await setBackends([b, c]);
   b.stop();
   t.equal(await request('2'), 'c:2', 'a later datagram');
   c.stop();
@@ -128,30 +128,30 @@ t.test('a datagram that an endpoint refuses is sent to another one', async (t) =
 
 t.test('a removed endpoint gets no further datagrams', async (t) => {
   const [a, b] = await Promise.all([startBackend(t, 'a'), startBackend(t, 'b')]);
-  const { port, serve } = await startProxy(t);
-  await serve([a]);
+  const { port, setBackends } = await startProxy(t);
+  await setBackends([a]);
   const request = await connectClient(t, port);
   t.equal(await request('1'), 'a:1');
-  await serve([b]);
+  await setBackends([b]);
   t.equal(await request('2'), 'b:2');
   t.strictSame(a.received, ['1']);
-  await serve([]);
+  await setBackends([]);
   t.equal(await request('3'), 'ECONNREFUSED', 'a Service without endpoints refuses datagrams');
-  await serve([b]);
+  await setBackends([b]);
   t.equal(await request('4'), 'b:4');
 });
 
 t.test('unanswered datagrams are resent to another endpoint when their endpoint is removed', async (t) => {
-  const unresponsive = await bindSocket(t, '127.0.0.1');
+  const stallingBackend = await bindSocket(t, '127.0.0.1');
   const received: string[] = [];
-  unresponsive.on('message', (data, { port, address }) => {
+  stallingBackend.on('message', (data, { port, address }) => {
     received.push(data.toString());
     // Answer only the first of the two queries, once both have arrived.
-    if (received.length === 2) unresponsive.send(`silent:${received[0]}`, port, address);
+    if (received.length === 2) stallingBackend.send(`silent:${received[0]}`, port, address);
   });
   const b = await startBackend(t, 'b');
-  const { port, serve } = await startProxy(t);
-  await serve([{ host: '127.0.0.1', port: unresponsive.address().port, name: 'silent' }]);
+  const { port, setBackends } = await startProxy(t);
+  await setBackends([{ host: '127.0.0.1', port: stallingBackend.address().port, name: 'silent' }]);
   const socket = createSocket('udp4');
   t.teardown(() => socket.close());
   await new Promise<void>((resolve) => socket.connect(port, host, resolve));
@@ -159,15 +159,15 @@ t.test('unanswered datagrams are resent to another endpoint when their endpoint 
   socket.on('message', (data) => responses.push(data.toString()));
   for (const text of ['A', 'AAAA']) socket.send(text);
   while (responses.length < 1) await world.timers.sleep(1);
-  await serve([b]);
+  await setBackends([b]);
   while (responses.length < 2) await world.timers.sleep(10);
   t.strictSame(responses, ['silent:A', 'b:AAAA']);
 });
 
 t.test('the number of UDP flows is limited: the flow that was idle longest is closed', async (t) => {
   const a = await startBackend(t, 'a');
-  const { port, serve, proxy } = await startProxy(t, 2);
-  await serve([a]);
+  const { port, setBackends, proxy } = await startProxy(t, 2);
+  await setBackends([a]);
   const clients = [await connectClient(t, port), await connectClient(t, port), await connectClient(t, port)];
   for (const index of [0, 1, 0, 2, 0]) t.equal(await clients[index]?.(`${index}`), `a:${index}`);
   t.equal(proxy.flowCount(), 2);
@@ -177,8 +177,8 @@ t.test('the number of UDP flows is limited: the flow that was idle longest is cl
 
 t.test('with session affinity, all UDP flows of a client use the same backend', async (t) => {
   const backends = await Promise.all(['a', 'b'].map((name) => startBackend(t, name)));
-  const { port, serve } = await startProxy(t);
-  await serve(backends, { affinityMs: 60_000 });
+  const { port, setBackends } = await startProxy(t);
+  await setBackends(backends, { affinityMs: 60_000 });
   const responses = [];
   for (let index = 0; index < 4; index += 1) responses.push(await (await connectClient(t, port))('x'));
   t.equal(new Set(responses).size, 1);
@@ -186,9 +186,9 @@ t.test('with session affinity, all UDP flows of a client use the same backend', 
 
 t.test('a datagram from port 0 reaches a backend, and its response is dropped', async (t) => {
   const a = await startBackend(t, 'a');
-  const { port, serve } = await startProxy(t);
+  const { port, setBackends } = await startProxy(t);
   const bindCalls = t.capture(Socket.prototype, 'bind', Socket.prototype.bind);
-  await serve([a]);
+  await setBackends([a]);
   const [listener] = bindCalls().flatMap(({ receiver }) => (receiver instanceof Socket ? [receiver] : []));
   // Only root can send from port 0, so the test emits the event itself.
   listener?.emit('message', Buffer.from('1'), { address: host, port: 0, family: 'IPv4', size: 1 });

@@ -49,9 +49,9 @@ function requireString(value: unknown): string {
   throw new WireError('invalidArgument', `expected a string, not ${typeof value}`);
 }
 
-async function respond(work: () => Promise<object>): Promise<Message> {
+async function respond(operation: () => Promise<object>): Promise<Message> {
   try {
-    return { head: await work(), payload: noBytes };
+    return { head: await operation(), payload: noBytes };
   } catch (error) {
     throw isImageProblem(error) ? new WireError('failedPrecondition', error.message) : error;
   }

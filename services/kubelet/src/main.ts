@@ -7,7 +7,7 @@ import { closeInheritedDescriptors } from './machine/inherited.adapter.js';
 import { parseThresholds } from './node/eviction.js';
 import { imageGcDefaults } from './node/image-gc.js';
 import { nodeFlags, readNodeFlags } from './node/node-flags.js';
-import { socketOf } from './runtime/remote/node.js';
+import { parseSocketPath } from './runtime/remote/node.js';
 import { evictionHardDefault, startKubelet } from './start.js';
 
 function readThresholds(text: string) {
@@ -191,7 +191,7 @@ void runComponent({
     if (runtime === undefined)
       throw new FlagError(`--runtime must be ${runtimeNames.join(' or ')}, not '${flags.runtime}'`);
     const endpoint = flags['container-runtime-endpoint'];
-    const runtimeSocket = endpoint === '' ? undefined : socketOf(endpoint);
+    const runtimeSocket = endpoint === '' ? undefined : parseSocketPath(endpoint);
     if (endpoint !== '' && runtimeSocket === undefined)
       throw new FlagError(`--container-runtime-endpoint: '${endpoint}' is not unix:///PATH`);
     const shutdown = {

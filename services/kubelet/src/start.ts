@@ -54,14 +54,14 @@ import { statsIntervalMs } from './stats/collector.js';
 import { KubeletMetrics } from './stats/kubelet-metrics.js';
 import { type NodeStats, createNodeStats } from './stats/node-stats.js';
 import { prometheusResponse, formatResourceMetrics } from './stats/pages.js';
-import { usageReport } from './stats/snapshot.js';
+import { toUsageReport } from './stats/snapshot.js';
 import { LogCatalogue } from './streaming/log-catalogue.js';
 import { createLogShipmentService } from './streaming/log-shipment.js';
 import { createLogHandler, type LogDependencies } from './streaming/logs.js';
 import { withRuntimeUids } from './streaming/mirror-uids.js';
 import { httpEndpointHandler } from './streaming/pages.js';
-import { streamingHandlers } from './streaming/service.js';
-import { varLogReader } from './streaming/var-log.js';
+import { createStreamingHandlers } from './streaming/service.js';
+import { createVarLogReader } from './streaming/var-log.js';
 
 /**
  * The default of `--eviction-hard`. The memory threshold is Kubernetes' default. The disk threshold is an
@@ -151,14 +151,14 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
   const client = new Client(transport);
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: nodeName });
-  const shared = { world, log, client, nodeName, nodeIp, nodeIpv6: ipv6?.nodeIp };
+  const commonOptions = { world, log, client, nodeName, nodeIp, nodeIpv6: ipv6?.nodeIp };
   const backoff = new Backoff(config.containerRestartBackoffMs);
   const allocatable = { ...capacityOf(machine, config.dataDirectory), ...config.traits?.capacity };
   const metrics = new KubeletMetrics();
   const logShipping = createLogShipping(world, config, faults.runtime, (key) => pods.pod(key));
-  const csi = new LazyVolumes({ ...config, ...shared, events, wake: (key) => pods.wake(key) });
+  const csi = new LazyVolumes({ ...config, ...commonOptions, events, enqueuePod: (key) => pods.enqueue(key) });
   const pods: PodSyncLoop = new PodSyncLoop({
-    ...shared,
+    ...commonOptions,
     tracer,
     runtime: logShipping.runtime,
     probeClient: faults.probeClient,
@@ -172,16 +172,16 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     certificates: new PodCertificates({ world, client, events }),
     isShuttingDown: () => shutdown.hasStarted,
     metrics,
-    started: (ids) => stats.started(ids),
+    onContainersStarted: (ids) => stats.onContainersStarted(ids),
     dnsOf: (pod) => resolvePodDns(world, config, pod),
   });
-  const waitingOf: LogDependencies['waitingOf'] = (uid, container) => pods.manager.waitingOf(uid, container);
+  const waitingReasonOf: LogDependencies['waitingReasonOf'] = (uid, container) => pods.manager.waitingReasonOf(uid, container);
   const { dataDirectory, evictionHard: thresholds = parseThresholds(evictionHardDefault) } = config;
   const stats: NodeStats = createNodeStats(
     { world, runtime, machine, allocatable, pods: () => pods.pods() },
     config,
   );
-  const service = createKubeletService({ world, runtime: faults.runtime, waitingOf, stats, metrics, pods });
+  const service = createKubeletService({ world, runtime: faults.runtime, waitingReasonOf, stats, metrics, pods });
   const services = [service, config.debug, ...logShipping.services, ...createImageServices(world, config, machine)];
   services.push(nodeFaultService(faults), pods.createInspectionService());
   services.push(volumeBackupService({ volumes: config.localVolumeDirectory, disks: config.diskDirectory }));
@@ -189,9 +189,9 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
   const kubeletPort = server.address.port;
   const nodeIpServer = await serveAtNodeIp(context, config, kubeletPort, service);
   const podCidrs = ipv6 === undefined ? [podCidr] : [podCidr, ipv6.podCidr];
-  const nodeOptions = { ...shared, podCidrs, kubeletPort, machine, dataDirectory, thresholds, runtimeInfo };
+  const nodeOptions = { ...commonOptions, podCidrs, kubeletPort, machine, dataDirectory, thresholds, runtimeInfo };
   const heartbeat = new Heartbeat({ ...nodeOptions, capacity: allocatable, traits: config.traits });
-  const networkReconcilers = createNetworkReconcilers(shared, config, podNetwork);
+  const networkReconcilers = createNetworkReconcilers(commonOptions, config, podNetwork);
   const shutdownPeriods = config.shutdown ?? noGracefulShutdown;
   const shutdown = createNodeShutdown({ world, log, runtime, pods, heartbeat, shutdownPeriods });
   const housekeeping = new Housekeeping({ ...nodeOptions, runtime, pods, stats, metrics, imageGc: config.imageGc });
@@ -207,7 +207,7 @@ async function startNode(world: World, config: KubeletConfig): Promise<RunningCo
     ready: () => pods.synced && heartbeat.isRegistered,
     stopGraceMs: shutdownPeriods.shutdownGracePeriodMs + stopMarginMs,
     stop: async () => {
-      metrics.shutdownStart.set({}, world.clock.nowMs() / 1000);
+      metrics.shutdownStartTime.set({}, world.clock.nowMs() / 1000);
       await shutdown.run();
       heartbeat.stop();
       for (const reconciler of networkReconcilers) await reconciler.stop();
@@ -288,15 +288,15 @@ async function serveAtNodeIp(
  * addresses belong to this machine, unless it has a cluster CIDR for nodes that join from other machines.
  */
 function createNetworkReconcilers(
-  shared: NodeRoutesOptions,
+  commonOptions: NodeRoutesOptions,
   { network: mode, clusterCidr }: Pick<KubeletConfig, 'network' | 'clusterCidr'>,
   network: PodNetwork | undefined,
 ): (NodeRoutes | MasqueradeReconciler)[] {
-  const { world, log } = shared;
+  const { world, log } = commonOptions;
   return [
-    ...(mode === 'interface' ? [new NodeRoutes(shared)] : []),
+    ...(mode === 'interface' ? [new NodeRoutes(commonOptions)] : []),
     ...(mode === 'loopback' && clusterCidr !== undefined
-      ? [new NodeRoutes({ ...shared, sharedRange: clusterCidr })]
+      ? [new NodeRoutes({ ...commonOptions, sharedRange: clusterCidr })]
       : []),
     ...(network === undefined ? [] : [new MasqueradeReconciler({ world, log, network })]),
   ];
@@ -345,7 +345,7 @@ function createNodeShutdown(dependencies: {
     countRunningContainers: async (pod) =>
       (await runtime.ListContainers(pod.metadata.uid)).filter(({ state }) => state === 'CONTAINER_RUNNING')
         .length,
-    reportNotReady: () => heartbeat.shutDown(),
+    reportNotReady: () => heartbeat.reportShutdown(),
   });
 }
 
@@ -358,33 +358,33 @@ function createKubeletService(
     readonly metrics: KubeletMetrics;
   },
 ): WireService {
-  const snapshot = () => dependencies.stats.snapshot();
-  const streams = {
+  const getSnapshot = () => dependencies.stats.snapshot();
+  const streamHandlers = {
     'kubelet.containerLogs': createLogHandler(dependencies),
-    ...streamingHandlers(dependencies),
+    ...createStreamingHandlers(dependencies),
   };
-  const readLog = varLogReader(dependencies.world, async () =>
+  const readLog = createVarLogReader(dependencies.world, async () =>
     findNewestLogFiles(await dependencies.runtime.ListPodSandbox(), await dependencies.runtime.ListContainers()),
   );
   const pages = {
-    '/metrics/resource': async () => prometheusResponse(formatResourceMetrics(await snapshot())),
+    '/metrics/resource': async () => prometheusResponse(formatResourceMetrics(await getSnapshot())),
     '/metrics/cadvisor': async () => prometheusResponse(await dependencies.stats.cadvisorText()),
   };
   return {
     unary: {
       'kubelet.page': httpEndpointHandler(
         () => dependencies.pods.pods(),
-        snapshot,
+        getSnapshot,
         dependencies.metrics,
         dependencies.stats.cadvisorText,
         readLog,
       ),
       'kubelet.stats': async () => ({
-        head: usageReport(await snapshot(), statsIntervalMs),
+        head: toUsageReport(await getSnapshot(), statsIntervalMs),
         payload: noBytes,
       }),
     },
-    stream: withRuntimeUids(streams, (uid) => dependencies.pods.runtimeUid(uid)),
+    stream: withRuntimeUids(streamHandlers, (uid) => dependencies.pods.runtimeUid(uid)),
     pages,
     authorize: ({ organizations, commonName }, method) => {
       const isMonitoringRead = Object.hasOwn(pages, method) && organizations.includes(monitoringGroup);

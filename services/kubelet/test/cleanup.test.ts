@@ -43,9 +43,9 @@ t.test('a container is cleaned up even if the kubelet died before recording its 
   await openProcessRuntime(directory);
   for (let n = 0; n < 100 && (await world.processes.isAlive(orphan)); n += 1) await world.timers.sleep(20);
   t.notOk(await world.processes.isAlive(orphan), 'the next kubelet kills the unrecorded container');
-  const unknown = await eraseProcessRecord('unknown');
+  const secondOrphan = await eraseProcessRecord('unknown');
   await stopAllPods(world, { dataDirectory: `${directory}/node` });
-  t.notOk(await world.processes.isAlive(unknown), 'an unrecorded container does not outlive its node');
+  t.notOk(await world.processes.isAlive(secondOrphan), 'an unrecorded container does not outlive its node');
 });
 
 t.test('a node can be stopped while its kubelet is still removing a pod', async (t) => {
@@ -91,9 +91,9 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   const initContainers = [{ name: 'fill', image: 'busybox', command: ['touch', 'filled'], ...mountSettings }];
   const volumes = [{ name: 'data', emptyDir: { medium: 'Memory' } }];
   api.putPod(shellPod(name, 'exec sleep 600', { initContainers, volumes }, mountSettings));
-  const status = () => api.pod(name)?.status;
+  const podStatus = () => api.pod(name)?.status;
   const listVolumeAfterRestarts = async (restartCount: number) => {
-    const mainStatus = () => status()?.containerStatuses?.[0];
+    const mainStatus = () => podStatus()?.containerStatuses?.[0];
     await eventually('it runs', () => mainStatus()?.restartCount === restartCount && mainStatus()?.state?.running);
     return (await kubelet.runtime.ExecSync(`uid-${name}_main_${restartCount}`, ['ls'], 5_000)).output;
   };
@@ -103,7 +103,7 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   await kubelet.runtime.StopContainer(`uid-${name}_main_0`, 0);
   t.equal(await listVolumeAfterRestarts(1), 'filled\n');
   t.equal(
-    status()?.initContainerStatuses?.[0]?.restartCount,
+    podStatus()?.initContainerStatuses?.[0]?.restartCount,
     0,
     'a kubelet restart alone does not rerun init containers',
   );
@@ -113,7 +113,7 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   await world.disk.rename(oldDirectory, newDirectory);
   kubelet = await startKubelet(newDirectory, api);
   t.equal(await listVolumeAfterRestarts(2), 'filled\n');
-  t.equal(status()?.initContainerStatuses?.[0]?.restartCount, 1);
+  t.equal(podStatus()?.initContainerStatuses?.[0]?.restartCount, 1);
   t.notOk(await world.disk.exists(oldDirectory), 'the old data directory is not recreated');
   await kubelet.stop();
   api.remove('pods', `default/${name}`);
@@ -133,7 +133,7 @@ t.test('a new pause process increments the attempt of its sandbox', async (t) =>
   const podIdentity = { id: 'u', uid: 'u', name: 'web', namespace: 'default', annotations: {} };
   const sandbox = { ...podIdentity, hostNetwork: false, ip: '10.0.0.2', directory: dataDirectory, createdAtMs: 0 };
   const initialSandbox = await inventory.saveSandbox({ ...sandbox, pause: { pid: 7, startToken: 'a' } });
-  const same = await inventory.saveSandbox(initialSandbox);
-  const restartedSandbox = await inventory.saveSandbox({ ...same, pause: { pid: 7, startToken: 'b' } });
-  t.strictSame([initialSandbox.attempt, same.attempt, restartedSandbox.attempt], [1, 1, 2]);
+  const resavedSandbox = await inventory.saveSandbox(initialSandbox);
+  const restartedSandbox = await inventory.saveSandbox({ ...resavedSandbox, pause: { pid: 7, startToken: 'b' } });
+  t.strictSame([initialSandbox.attempt, resavedSandbox.attempt, restartedSandbox.attempt], [1, 1, 2]);
 });

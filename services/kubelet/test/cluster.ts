@@ -60,10 +60,10 @@ export function openProcessRuntime(directory: string): Promise<ProcessRuntime> {
  * kubelet.
  */
 export function startKubelet(directory: string, api: PodApi): Promise<TestKubelet<ProcessRuntime>> {
-  return startKubeletOn(openProcessRuntime, directory, api);
+  return startKubeletWithRuntime(openProcessRuntime, directory, api);
 }
 
-export async function startKubeletOn<R extends ContainerRuntime>(
+export async function startKubeletWithRuntime<R extends ContainerRuntime>(
   openRuntime: (directory: string) => Promise<R>,
   directory: string,
   api: PodApi,
@@ -73,13 +73,13 @@ export async function startKubeletOn<R extends ContainerRuntime>(
   const runtime = await openRuntime(directory);
   const client = new Client(api);
   const events = new EventRecorder({ world, log, client, component: 'kubelet', host: 'node-1' });
-  const shared = { world, log, client, runtime, events };
+  const commonOptions = { world, log, client, runtime, events };
   const backoff = new Backoff(restartBackoffMs);
   const metrics = new KubeletMetrics();
   const nodeOptions = { nodeName: 'node-1', dataDirectory: `${directory}/node` };
-  const logs = new LogCatalogue({ ...shared, ...nodeOptions, podOf: (key) => loop.pod(key) });
+  const logs = new LogCatalogue({ ...commonOptions, ...nodeOptions, podOf: (key) => loop.pod(key) });
   const loop: PodSyncLoop = new PodSyncLoop({
-    ...shared,
+    ...commonOptions,
     runtime: logs.runtime,
     backoff,
     nodeName: 'node-1',

@@ -15,7 +15,7 @@ const mebibyte = 2 ** 20;
 
 function createCandidate(
   name: string,
-  usedMebi: number,
+  usedMebibytes: number,
   options: { readonly request?: string; readonly priority?: number; readonly isStatic?: boolean } = {},
 ): Candidate {
   const { request, priority, isStatic } = options;
@@ -30,8 +30,8 @@ function createCandidate(
     status: { phase: 'Running' },
   };
   const container = { id: name, name: 'main', image: '', startedAtMs: 0, processes: 1 };
-  const use = { ...container, cpuNanoSeconds: 0, cpuNanoCores: 0, memoryBytes: usedMebi * mebibyte };
-  return { pod, use: { namespace: 'default', name, uid: name, startedAtMs: 0, containers: [use] } };
+  const containerUsage = { ...container, cpuNanoSeconds: 0, cpuNanoCores: 0, memoryBytes: usedMebibytes * mebibyte };
+  return { pod, usage: { namespace: 'default', name, uid: name, startedAtMs: 0, containers: [containerUsage] } };
 }
 
 t.test('thresholds are parsed, and invalid ones refused', async (t) => {
@@ -95,7 +95,7 @@ t.test('one pod is evicted per check, until enough memory is free', async (t) =>
 
 t.test('terminated and terminating pods are not candidates', async (t) => {
   const runningCandidate = createCandidate('a', 1);
-  const countCandidates = (pod: Pod) => listCandidates([pod], [runningCandidate.use]).length;
+  const countCandidates = (pod: Pod) => listCandidates([pod], [runningCandidate.usage]).length;
   t.equal(countCandidates(runningCandidate.pod), 1);
   t.equal(countCandidates({ ...runningCandidate.pod, status: { phase: 'Succeeded' } }), 0);
   t.equal(

@@ -46,8 +46,8 @@ t.test('registration is retried until the API accepts it', async (t) => {
 t.test('a shutdown continues if the API fails, and otherwise marks the node as not ready', async (t) => {
   const { api, heartbeat, getReadyStatus } = setUp(t);
   api.injectError = () => 500;
-  await t.resolves(heartbeat.shutDown());
+  await t.resolves(heartbeat.reportShutdown());
   api.injectError = undefined;
-  await heartbeat.shutDown();
+  await heartbeat.reportShutdown();
   t.equal(await getReadyStatus(), 'False');
 });

@@ -37,7 +37,7 @@ interface HollowCluster {
  * Starts hollow (simulated) nodes against a fake apiserver, in virtual time. Passing a stopped cluster reuses
  * its API and clock, which simulates a kubelet restart.
  */
-function startFleet(
+function startHollowCluster(
   nodeCount: number,
   options: { readonly previousCluster?: HollowCluster; readonly startDelayMs?: number } = {},
 ): HollowCluster {
@@ -47,11 +47,11 @@ function startFleet(
   const { log } = silentTelemetry(world, 'kubelet', 'hollow');
   const client = new Client(api);
   const wheel = new TimingWheel(world);
-  const shared = { world, log, client, wheel, nodes: hollowNodeSpecs(nodeCount) };
+  const commonOptions = { world, log, client, wheel, nodes: hollowNodeSpecs(nodeCount) };
   const events = new EventRecorder({ world, log, client, component: 'kubelet' });
   const warnings: string[] = [];
   const pods = new HollowPods({
-    ...shared,
+    ...commonOptions,
     events,
     backoff: new Backoff(10_000),
     nodeIp: '127.0.0.1',
@@ -59,7 +59,7 @@ function startFleet(
     startDelayMs: options.startDelayMs ?? 0,
   });
   const nodes = new HollowNodes({
-    ...shared,
+    ...commonOptions,
     address: { host: '127.0.0.1', port: 10_250 },
     capacity: { cpu: '32', memory: '256Gi', 'ephemeral-storage': '1Ti', pods: '110' },
     tainted: false,
@@ -139,7 +139,7 @@ t.test('the timing wheel runs due tasks in order and once, and has no timer when
 });
 
 t.test('nodes are registered, and their lease renewals are spread evenly over time', async (t) => {
-  const cluster = startFleet(200);
+  const cluster = startHollowCluster(200);
   await cluster.advanceTime(minuteMs);
   t.ok(cluster.nodes.allRegistered);
   t.equal(cluster.api.list('nodes').length, 200);
@@ -152,14 +152,14 @@ t.test('nodes are registered, and their lease renewals are spread evenly over ti
     await cluster.advanceTime(1_000);
     writesPerSecond.push(cluster.api.writes.length - writesAtStart);
   }
-  const total = cluster.api.writes.length - writesBefore;
-  t.ok(total >= 390 && total <= 410, `one lease each 10 s: ${total} in 20 s`);
+  const totalWrites = cluster.api.writes.length - writesBefore;
+  t.ok(totalWrites >= 390 && totalWrites <= 410, `one lease each 10 s: ${totalWrites} in 20 s`);
   t.ok(Math.max(...writesPerSecond) < 60, `no second has far more than the average of 20: ${writesPerSecond.join(' ')}`);
   cluster.stop();
 });
 
 t.test('a hollow node can stop its heartbeats, and resume them', async (t) => {
-  const cluster = startFleet(2);
+  const cluster = startHollowCluster(2);
   await cluster.advanceTime(minuteMs);
   const countLeaseWrites = (name: string) =>
     cluster.api.writes.filter(({ request }) => request.path.endsWith(`/leases/${name}`)).length;
@@ -168,15 +168,15 @@ t.test('a hollow node can stop its heartbeats, and resume them', async (t) => {
     cluster.api.put('nodes', { ...node(), metadata: { ...node().metadata, annotations } });
   annotate({ 'hollow.kubelab.dev/heartbeat': 'stop' });
   await cluster.advanceTime(20_000);
-  const [unresponsive, healthyNodeWrites] = [countLeaseWrites('hollow-1'), countLeaseWrites('hollow-0')];
+  const [stoppedNodeWrites, healthyNodeWrites] = [countLeaseWrites('hollow-1'), countLeaseWrites('hollow-0')];
   await cluster.advanceTime(minuteMs);
-  t.equal(countLeaseWrites('hollow-1'), unresponsive);
+  t.equal(countLeaseWrites('hollow-1'), stoppedNodeWrites);
   t.equal(countLeaseWrites('hollow-0'), healthyNodeWrites + 6);
-  const unknown = [{ type: 'Ready', status: 'Unknown' }];
-  cluster.api.put('nodes', { ...node(), status: { conditions: unknown } });
+  const unknownConditions = [{ type: 'Ready', status: 'Unknown' }];
+  cluster.api.put('nodes', { ...node(), status: { conditions: unknownConditions } });
   annotate({});
   await cluster.advanceTime(20_000);
-  t.ok(countLeaseWrites('hollow-1') > unresponsive);
+  t.ok(countLeaseWrites('hollow-1') > stoppedNodeWrites);
   const conditions = node().status?.conditions ?? [];
   t.match(
     conditions.find(({ type }) => type === 'Ready'),
@@ -192,7 +192,7 @@ function liveHeapBytes(): number {
 }
 
 t.test('a hollow kubelet remembers only the deletions of its own nodes', async (t) => {
-  const cluster = startFleet(1);
+  const cluster = startHollowCluster(1);
   await cluster.advanceTime(minuteMs);
   // Long names make a leak measurable with few nodes. They are allocated before the first measurement, so
   // that the change log of the fake apiserver does not count as growth.
@@ -215,7 +215,7 @@ t.test('a hollow kubelet remembers only the deletions of its own nodes', async (
 });
 
 t.test('hollow pods run with any RuntimeClass', async (t) => {
-  const cluster = startFleet(1);
+  const cluster = startHollowCluster(1);
   cluster.addPod('confined', { spec: { runtimeClassName: 'gvisor' } });
   await cluster.advanceTime(1_000);
   t.equal(cluster.pod('confined')?.status?.phase, 'Running');
@@ -223,7 +223,7 @@ t.test('hollow pods run with any RuntimeClass', async (t) => {
 });
 
 t.test("a pod runs with an IP from its node's CIDR after one status write, then is deleted", async (t) => {
-  const cluster = startFleet(3);
+  const cluster = startHollowCluster(3);
   cluster.addPod('web', { node: 2 });
   await cluster.advanceTime(1_000);
   t.match(cluster.pod('web')?.status, { phase: 'Running', podIP: /^10\.128\.2\.\d+$/, hostIP: '127.0.0.1' });
@@ -236,7 +236,7 @@ t.test("a pod runs with an IP from its node's CIDR after one status write, then 
 });
 
 t.test('hollow pods follow their start, readiness and stop delays', async (t) => {
-  const cluster = startFleet(1, { startDelayMs: 2_000 });
+  const cluster = startHollowCluster(1, { startDelayMs: 2_000 });
   const annotation = (key: string, value: string) => ({ [`hollow.kubelab.dev/${key}`]: value });
   cluster.addPod('default');
   cluster.addPod('slow', {
@@ -264,7 +264,7 @@ t.test('hollow pods follow their start, readiness and stop delays', async (t) =>
 });
 
 t.test('hollow containers complete, fail, and restart with back-off', async (t) => {
-  const cluster = startFleet(1);
+  const cluster = startHollowCluster(1);
   cluster.addPod('job', { spec: { restartPolicy: 'Never' } });
   const failureAnnotations = { 'hollow.kubelab.dev/exit-code': '3' };
   cluster.addPod('bad', { spec: { restartPolicy: 'Never' }, annotations: failureAnnotations });
@@ -296,7 +296,7 @@ t.test('hollow containers complete, fail, and restart with back-off', async (t) 
 });
 
 t.test('an image with an invalid registry is not pulled', async (t) => {
-  const cluster = startFleet(1);
+  const cluster = startHollowCluster(1);
   cluster.addPod('bad', { spec: { containers: [{ name: 'main', image: 'registry.invalid/web:1' }] } });
   await cluster.advanceTime(3_000);
   t.match(mainStatus(cluster.pod('bad'))?.state?.waiting?.reason, /^(ErrImagePull|ImagePullBackOff)$/);
@@ -304,7 +304,7 @@ t.test('an image with an invalid registry is not pulled', async (t) => {
 });
 
 t.test('rules decide how new pods behave', async (t) => {
-  const cluster = startFleet(1);
+  const cluster = startHollowCluster(1);
   cluster.setRules({
     rules: `
       - { match: { name: slow }, startDelay: 2s, readyDelay: 5s }
@@ -337,7 +337,7 @@ t.test('rules decide how new pods behave', async (t) => {
 });
 
 t.test('rules and annotations change pods that already run', async (t) => {
-  const cluster = startFleet(1);
+  const cluster = startHollowCluster(1);
   cluster.addPod('web');
   await cluster.advanceTime(minuteMs);
   cluster.setRules({ a: '[{ readyDelay: 5s }]' });
@@ -360,7 +360,7 @@ t.test('rules and annotations change pods that already run', async (t) => {
 
 t.test('a node cleans up a pod whose same-named replacement is on another node or unscheduled', async (t) => {
   for (const nodeName of ['hollow-1', '']) {
-    const cluster = startFleet(2);
+    const cluster = startHollowCluster(2);
     cluster.addPod('db-0');
     await cluster.advanceTime(1_000);
     cluster.api.changePod('db-0', ({ status: _status, ...pod }) => ({
@@ -376,14 +376,14 @@ t.test('a node cleans up a pod whose same-named replacement is on another node o
 });
 
 t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its pods', async (t) => {
-  const originalCluster = startFleet(2);
+  const originalCluster = startHollowCluster(2);
   originalCluster.addPod('web');
   originalCluster.addPod('ends', { annotations: { 'hollow.kubelab.dev/run-duration': '60s' } });
   await originalCluster.advanceTime(5_000);
   const statusBefore = originalCluster.pod('web')?.status;
   originalCluster.stop();
   await originalCluster.advanceTime(10_000);
-  const restartedCluster = startFleet(2, { previousCluster: originalCluster });
+  const restartedCluster = startHollowCluster(2, { previousCluster: originalCluster });
   restartedCluster.addPod('new');
   await restartedCluster.advanceTime(5_000);
   t.strictSame(restartedCluster.pod('web')?.status, statusBefore);
@@ -396,29 +396,29 @@ t.test('a restarted hollow kubelet keeps the addresses, runs and restarts of its
 });
 
 t.test('500 nodes and 2,000 pods: every pod runs after one status write', async (t) => {
-  const cluster = startFleet(500);
+  const cluster = startHollowCluster(500);
   await cluster.advanceTime(20_000);
   const writesBefore = cluster.api.writes.length;
   for (let index = 0; index < 2_000; index += 1) cluster.addPod(`pod-${index}`, { node: index % 500 });
   await cluster.advanceTime(5_000);
   const pods = Array.from({ length: 2_000 }, (_, index) => cluster.pod(`pod-${index}`)?.status);
   t.equal(pods.filter((status) => status?.phase === 'Running').length, 2_000);
-  const statuses = cluster.api.writes
+  const statusWriteCount = cluster.api.writes
     .slice(writesBefore)
     .filter(({ request }) => request.path.endsWith('/status')).length;
-  t.equal(statuses, 2_000, 'one status write per pod');
+  t.equal(statusWriteCount, 2_000, 'one status write per pod');
   t.equal(new Set(pods.map((status) => status?.podIP)).size, 2_000);
   cluster.stop();
 });
 
 t.test('a bounded transport limits concurrent calls, in order, also after failures', async (t) => {
   const resolvers: (() => void)[] = [];
-  const started: string[] = [];
+  const startedPaths: string[] = [];
   let shouldFail = false;
   const transport = boundedTransport(
     {
       request: async ({ path }) => {
-        started.push(path);
+        startedPaths.push(path);
         await new Promise<void>((resolve) => resolvers.push(resolve));
         if (shouldFail) throw new Error('broke');
         return { code: 200, headers: {}, body: new Uint8Array() };
@@ -433,11 +433,11 @@ t.test('a bounded transport limits concurrent calls, in order, also after failur
   );
   const nextTick = () => new Promise((resolve) => setImmediate(resolve));
   await nextTick();
-  t.strictSame(started, ['a', 'b']);
+  t.strictSame(startedPaths, ['a', 'b']);
   shouldFail = true;
   resolvers[0]?.();
   await nextTick();
-  t.strictSame(started, ['a', 'b', 'c']);
+  t.strictSame(startedPaths, ['a', 'b', 'c']);
   shouldFail = false;
   for (let index = 1; index < 4; index += 1) {
     resolvers[index]?.();
@@ -445,5 +445,5 @@ t.test('a bounded transport limits concurrent calls, in order, also after failur
   }
   t.equal(await responses[0], 'failed');
   await Promise.all(responses);
-  t.strictSame(started, ['a', 'b', 'c', 'd']);
+  t.strictSame(startedPaths, ['a', 'b', 'c', 'd']);
 });

@@ -11,23 +11,23 @@ import {
 import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet, world } from './cluster.js';
 
 const mebibyte = 2 ** 20;
-const zeroUsage: LocalStorageUsage = { volumes: new Map(), bytesByContainer: new Map(), total: 0 };
+const zeroUsage: LocalStorageUsage = { bytesByVolume: new Map(), bytesByContainer: new Map(), totalBytes: 0 };
 const withStorageLimit = (amount: string) => ({ resources: { limits: { 'ephemeral-storage': amount } } });
 
 t.test("each exceeded storage limit has Kubernetes' eviction message", async (t) => {
   const emptyDir = { volumes: [{ name: 'cache', emptyDir: { sizeLimit: '1Mi' } }] };
   const cases: readonly [string, Pod, Partial<LocalStorageUsage>, string | undefined][] = [
-    ['a full volume', shellPod('p', '', emptyDir), { volumes: new Map([['cache', mebibyte]]) }, undefined],
+    ['a full volume', shellPod('p', '', emptyDir), { bytesByVolume: new Map([['cache', mebibyte]]) }, undefined],
     [
       'a volume over its limit',
       shellPod('p', '', emptyDir),
-      { volumes: new Map([['cache', mebibyte + 1]]) },
+      { bytesByVolume: new Map([['cache', mebibyte + 1]]) },
       'Usage of EmptyDir volume "cache" exceeds the limit "1Mi". ',
     ],
     [
       'the pod',
       shellPod('p', '', {}, withStorageLimit('1Mi')),
-      { total: 2 * mebibyte },
+      { totalBytes: 2 * mebibyte },
       'Pod ephemeral local storage usage exceeds the total limit of containers 1Mi. ',
     ],
     [
@@ -36,17 +36,17 @@ t.test("each exceeded storage limit has Kubernetes' eviction message", async (t)
       { bytesByContainer: new Map([['main', 2 * mebibyte]]) },
       'Container main exceeded its local ephemeral storage limit "1Mi". ',
     ],
-    ['no limit', shellPod('p', ''), { total: 2 ** 40 }, undefined],
+    ['no limit', shellPod('p', ''), { totalBytes: 2 ** 40 }, undefined],
   ];
-  for (const [name, pod, use, message] of cases)
-    t.equal(findExceededLimit(pod, { ...zeroUsage, ...use })?.message, message, name);
+  for (const [name, pod, usage, message] of cases)
+    t.equal(findExceededLimit(pod, { ...zeroUsage, ...usage })?.message, message, name);
 });
 
 t.test('pods without storage limits are not measured; critical pods are not evicted', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('node-1');
   const { log } = silentTelemetry(world, 'kubelet', 'node-1');
-  const unlimited = shellPod('free', '');
+  const unlimitedPod = shellPod('free', '');
   const criticalPod = shellPod('critical', '', { priority: 2_000_000_000 }, withStorageLimit('1Mi'));
   const greedyPod = shellPod('greedy', '', {}, withStorageLimit('1Mi'));
   const measuredNames: string[] = [];
@@ -54,10 +54,10 @@ t.test('pods without storage limits are not measured; critical pods are not evic
   const manager = new LocalStorageManager({
     world,
     log,
-    listPods: () => [unlimited, criticalPod, greedyPod],
+    listPods: () => [unlimitedPod, criticalPod, greedyPod],
     measureUsage: async ({ metadata }) => {
       measuredNames.push(metadata.name);
-      return { ...zeroUsage, total: 2 * mebibyte };
+      return { ...zeroUsage, totalBytes: 2 * mebibyte };
     },
     evict: ({ metadata }) => void evictedNames.push(metadata.name),
   });
@@ -74,8 +74,8 @@ t.test('disk usage includes files in nested folders', async (t) => {
   await world.disk.makeDirectory(`${folder}/a/b`);
   const baselineBytes = await diskUse(folder);
   await world.disk.writeFileAtomic(`${folder}/a/b/file`, 'x'.repeat(mebibyte));
-  const used = (await diskUse(folder)) - baselineBytes;
-  t.ok(used >= mebibyte && used < mebibyte + 64 * 1024, `${used}`);
+  const addedBytes = (await diskUse(folder)) - baselineBytes;
+  t.ok(addedBytes >= mebibyte && addedBytes < mebibyte + 64 * 1024, `${addedBytes}`);
   t.equal(await diskUse(`${folder}/absent`), 0);
 });
 
@@ -92,9 +92,9 @@ t.test('memory limits count the private memory of a container', async (t) => {
   api.putPod(shellPod('modest', allocateScript(2), neverRestart, withMemoryLimit('10Mi')));
   api.putPod(shellPod('free', allocateScript(16), neverRestart));
   // Like a server with preforked workers: each worker inherits the string, but the memory pages are shared.
-  const workers = 'for one in 1 2 3 4 5 6 7 8 9; do (sleep 60; :) & done';
+  const forkWorkersScript = 'for one in 1 2 3 4 5 6 7 8 9; do (sleep 60; :) & done';
   api.putPod(
-    shellPod('forked', allocateScript(16).replace('echo', `${workers}; echo`), neverRestart, withMemoryLimit('100Mi')),
+    shellPod('forked', allocateScript(16).replace('echo', `${forkWorkersScript}; echo`), neverRestart, withMemoryLimit('100Mi')),
   );
   const runningStateGetter = (name: string) => () => mainContainerStatus(api.pod(name))?.state?.running;
   for (const name of ['modest', 'free', 'forked']) await eventually(`${name} runs`, runningStateGetter(name));
@@ -107,8 +107,8 @@ t.test('memory limits count the private memory of a container', async (t) => {
     await kubelet.runtime.enforceMemoryLimits();
     await world.timers.sleep(100);
   }
-  const terminated = getGreedyTermination();
-  t.match(terminated, { reason: 'OOMKilled', exitCode: 137 });
+  const termination = getGreedyTermination();
+  t.match(termination, { reason: 'OOMKilled', exitCode: 137 });
   t.equal(api.pod('greedy')?.status?.phase, 'Failed');
   await kubelet.runtime.enforceMemoryLimits();
   for (const name of ['modest', 'free', 'forked']) t.ok(runningStateGetter(name)(), `${name} keeps running`);
@@ -122,14 +122,14 @@ t.test('memory limits count the private memory of a container', async (t) => {
   });
 
   // The memory of an exec command counts for its container.
-  const [unlimited] = await kubelet.runtime.ListContainers('uid-free');
-  await kubelet.runtime.UpdateContainerResources(unlimited?.id ?? '', {
+  const [unlimitedContainer] = await kubelet.runtime.ListContainers('uid-free');
+  await kubelet.runtime.UpdateContainerResources(unlimitedContainer?.id ?? '', {
     ...cpuSettings,
     memoryLimitInBytes: 40 * mebibyte,
   });
   await kubelet.runtime.enforceMemoryLimits();
   t.ok(runningStateGetter('free')());
-  const command = await kubelet.runtime.Exec(unlimited?.id ?? '', ['sh', '-c', allocateScript(32)], {
+  const command = await kubelet.runtime.Exec(unlimitedContainer?.id ?? '', ['sh', '-c', allocateScript(32)], {
     tty: false,
   });
   t.teardown(() => command.close());

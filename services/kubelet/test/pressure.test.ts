@@ -6,7 +6,7 @@ import { measurePressure } from '../src/node/pressure.js';
 t.test('memory and PID pressure conditions have the same reasons as in Kubernetes', async (t) => {
   const conditions = await measurePressure(createRealWorld({ host: 'test' }), {
     dataDirectory: t.testdir(),
-    use: { availableMemoryBytes: 1, processes: 100, processesMax: 100 },
+    usage: { availableMemoryBytes: 1, processes: 100, processesMax: 100 },
     thresholds: parseThresholds('memory.available<1Mi'),
   });
   t.strictSame(

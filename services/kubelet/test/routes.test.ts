@@ -32,10 +32,10 @@ t.test('a node routes to other nodes only, retries on failure, and restores a de
   });
   const { log } = silentTelemetry(world, 'kubelet', 'test');
   // The route to 10.244.2.0/24 via 10.0.0.2, in the format of /proc/net/route.
-  let table = 'eth0\t0002F40A\t0200000A\t0003\t0\t0\t0\t00FFFFFF\t0\t0\t0\n';
-  const disk = { ...world.disk, readFile: async () => new TextEncoder().encode(table) };
+  let routeTable = 'eth0\t0002F40A\t0200000A\t0003\t0\t0\t0\t00FFFFFF\t0\t0\t0\n';
+  const disk = { ...world.disk, readFile: async () => new TextEncoder().encode(routeTable) };
   const timers: typeof world.timers = Object.assign(Object.create(world.timers), {
-    setInterval: (work: () => void) => world.timers.setInterval(work, 10),
+    setInterval: (callback: () => void) => world.timers.setInterval(callback, 10),
   });
   const routes = new NodeRoutes({
     world: { ...world, processes, disk, timers },
@@ -48,7 +48,7 @@ t.test('a node routes to other nodes only, retries on failure, and restores a de
   await eventually('the route is set', () => commands.length >= 3);
   await world.timers.sleep(100);
   t.strictSame(commands, Array(3).fill('route replace 10.244.2.0/24 via 10.0.0.2'));
-  table = '';
+  routeTable = '';
   await eventually('the route is set again', () => commands.length > 3);
   t.equal(commands[3], commands[0]);
 });

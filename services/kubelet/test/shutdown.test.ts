@@ -42,12 +42,12 @@ t.test(
       message: 'Pod was rejected: Pod was rejected as the node is shutting down.',
     });
     // The fake runtime records stops as `<time in ms> stop <container> <grace period in ms>`.
-    const stops = kubelet.runtime.calls.filter((line) => / (stop|not ready)/.test(line));
-    const timeOfCall = (text: string) => Number(stops.find((line) => line.includes(text))?.split(' ')[0]);
-    t.equal(stops[0]?.split(' ').slice(1).join(' '), 'not ready');
-    t.equal(stops.filter((line) => line.endsWith(' 1000')).length, 1, 'a shorter grace period applies');
-    t.equal(stops.filter((line) => line.endsWith(' 20000')).length, 1);
-    const lastStopFields = stops.at(-1)?.split(' ') ?? [];
+    const stopCalls = kubelet.runtime.calls.filter((line) => / (stop|not ready)/.test(line));
+    const timeOfCall = (text: string) => Number(stopCalls.find((line) => line.includes(text))?.split(' ')[0]);
+    t.equal(stopCalls[0]?.split(' ').slice(1).join(' '), 'not ready');
+    t.equal(stopCalls.filter((line) => line.endsWith(' 1000')).length, 1, 'a shorter grace period applies');
+    t.equal(stopCalls.filter((line) => line.endsWith(' 20000')).length, 1);
+    const lastStopFields = stopCalls.at(-1)?.split(' ') ?? [];
     t.equal(lastStopFields.at(-1), '10000', 'the critical pod gets its 10 s');
     t.ok(Number(lastStopFields[0]) - timeOfCall('not ready') >= 5_000, 'the critical pod stops after the other pods');
     kubelet.stop();
@@ -58,13 +58,13 @@ t.test('a pod that ignores SIGTERM is killed after the grace period for regular 
   const kubelet = virtualKubelet();
   kubelet.addPod('deaf', { terminationGracePeriodSeconds: 3600 }, stopDelayAnnotation('3600s'));
   await kubelet.advanceTime(1_000);
-  const startedMs = kubelet.simulation.nowMs;
-  let tookMs = 0;
+  const startedAtMs = kubelet.simulation.nowMs;
+  let elapsedMs = 0;
   void kubelet.shutdown.run().then(() => {
-    tookMs = kubelet.simulation.nowMs - startedMs;
+    elapsedMs = kubelet.simulation.nowMs - startedAtMs;
   });
   await kubelet.advanceTime(60_000);
-  t.ok(tookMs >= 20_000 && tookMs <= 30_200, `${tookMs} ms`);
+  t.ok(elapsedMs >= 20_000 && elapsedMs <= 30_200, `${elapsedMs} ms`);
   t.match(kubelet.pod('deaf')?.status, {
     phase: 'Failed',
     reason: 'Terminated',

@@ -2,8 +2,8 @@ import t from 'tap';
 import { readCgroupPressure } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { parseStat } from '../src/runtime/process/proc.adapter.js';
 import { processUsageOf } from '../src/runtime/process/stats.js';
-import { formatKubeletMetrics, formatResourceMetrics, statsSummary } from '../src/stats/pages.js';
-import { type StatsSnapshot, usageReport } from '../src/stats/snapshot.js';
+import { formatKubeletMetrics, formatResourceMetrics, buildStatsSummary } from '../src/stats/pages.js';
+import { type StatsSnapshot, toUsageReport } from '../src/stats/snapshot.js';
 import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet } from './cluster.js';
 
 t.test('the stat line in /proc is parsed, whatever the name of the command', async (t) => {
@@ -24,10 +24,10 @@ t.test('the usage of a container includes its process sessions and their descend
   });
   // 11 is the shim, 12 its command, 13 started its own session, 14 outlived its parent, and
   // 15 belongs to another container.
-  const table = [makeProcessRow(11, 1, 11), makeProcessRow(12, 11, 11), makeProcessRow(13, 12, 13), makeProcessRow(14, 1, 11), makeProcessRow(15, 1, 15)];
-  t.strictSame(processUsageOf(table, [11]), { cpuNanoSeconds: 11_110, rssBytes: 4, processes: 4 });
-  t.strictSame(processUsageOf(table, [15]), { cpuNanoSeconds: 100_000, rssBytes: 1, processes: 1 });
-  t.strictSame(processUsageOf(table, [99]), { cpuNanoSeconds: 0, rssBytes: 0, processes: 0 });
+  const processTable = [makeProcessRow(11, 1, 11), makeProcessRow(12, 11, 11), makeProcessRow(13, 12, 13), makeProcessRow(14, 1, 11), makeProcessRow(15, 1, 15)];
+  t.strictSame(processUsageOf(processTable, [11]), { cpuNanoSeconds: 11_110, rssBytes: 4, processes: 4 });
+  t.strictSame(processUsageOf(processTable, [15]), { cpuNanoSeconds: 100_000, rssBytes: 1, processes: 1 });
+  t.strictSame(processUsageOf(processTable, [99]), { cpuNanoSeconds: 0, rssBytes: 0, processes: 0 });
 });
 
 const webContainer = { id: 'u_web_0', name: 'web', image: 'web', startedAtMs: 60_000, processes: 2 };
@@ -51,7 +51,7 @@ const snapshot: StatsSnapshot = {
 };
 
 t.test('the summary and the metrics endpoints report the same snapshot', async (t) => {
-  t.match(statsSummary(snapshot), {
+  t.match(buildStatsSummary(snapshot), {
     node: { nodeName: 'node-1', cpu: { usageNanoCores: 150, usageCoreNanoSeconds: 7e9 } },
     pods: [
       {
@@ -70,7 +70,7 @@ t.test('the summary and the metrics endpoints report the same snapshot', async (
 });
 
 t.test('the usage report omits a container that has no CPU rate yet', async (t) => {
-  t.strictSame(usageReport(snapshot, 10_000), {
+  t.strictSame(toUsageReport(snapshot, 10_000), {
     timeMs: snapshot.timeMs,
     windowMs: 10_000,
     nodes: [{ name: 'node-1', cpuNanoCores: 150, memoryBytes: 1_307 }],
@@ -119,11 +119,11 @@ t.test('the summary has pressure stall metrics only where the kernel provides th
   };
   const pods = snapshot.pods.map((pod) => ({
     ...pod,
-    containers: pod.containers.map((use) => ({ ...use, pressure })),
+    containers: pod.containers.map((container) => ({ ...container, pressure })),
   }));
   const psi = { some: { avg10: 1.5, avg60: 0.25, avg300: 0.05, total: 42 }, full: { total: 0 } };
-  const summary = statsSummary({ ...snapshot, pods });
+  const summary = buildStatsSummary({ ...snapshot, pods });
   t.has(summary, { node: { memory: { psi } }, pods: [{ io: { psi }, containers: [{ cpu: { psi } }] }] });
   t.equal(JSON.stringify(summary).match(/"psi"/g)?.length, 4);
-  t.notMatch(JSON.stringify(statsSummary(snapshot)), /"psi"|"io"/);
+  t.notMatch(JSON.stringify(buildStatsSummary(snapshot)), /"psi"|"io"/);
 });

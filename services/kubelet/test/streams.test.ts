@@ -6,7 +6,7 @@ import { type Message, type StreamMessage, WireError, type WireStream } from '@k
 import t from 'tap';
 import { readLogTail } from '../src/log/reader.js';
 import { toHostArgv } from '../src/runtime/process/exec.js';
-import { streamingHandlers } from '../src/streaming/service.js';
+import { createStreamingHandlers } from '../src/streaming/service.js';
 import {
   eventually,
   freshDirectory,
@@ -24,11 +24,11 @@ class Caller {
   readonly #abort = new AbortController();
   readonly #inputQueue: Message[] = [];
   #closed = false;
-  #wake: () => void = () => {};
-  readonly sent: Message[] = [];
+  #wakeReader: () => void = () => {};
+  readonly receivedMessages: Message[] = [];
   readonly stream: WireStream = {
-    send: (message) => !this.#abort.signal.aborted && this.sent.push(message) > 0,
-    writable: () => Promise.resolve(),
+    send: (message) => !this.#abort.signal.aborted && this.receivedMessages.push(message) > 0,
+    waitUntilWritable: () => Promise.resolve(),
     queuedBytes: 0,
     end: () => undefined,
     fail: (error) => this.#abort.abort(error),
@@ -43,29 +43,29 @@ class Caller {
       if (this.#abort.signal.aborted) throw new WireError('canceled', 'gone');
       if (this.#closed) return { done: true, value: undefined };
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.#wakeReader = resolve;
       });
     }
   }
 
   sendText(channel: number, text: string, end = false): void {
     this.#inputQueue.push({ head: { channel, end }, payload: toBytes(text) });
-    this.#wake();
+    this.#wakeReader();
   }
 
   end(): void {
     this.#closed = true;
-    this.#wake();
+    this.#wakeReader();
   }
 
   /** Disconnects the client abruptly. */
   disconnect(): void {
     this.#abort.abort(new WireError('canceled', 'gone'));
-    this.#wake();
+    this.#wakeReader();
   }
 
   receivedText(channel: number | undefined): string {
-    return this.sent
+    return this.receivedMessages
       .filter(({ head }) => parseChannelHeader(head)?.channel === channel)
       .map(({ payload }) => new TextDecoder().decode(payload))
       .join('');
@@ -74,13 +74,13 @@ class Caller {
 
 function openStream(kubelet: TestKubelet, method: string, head: object) {
   const caller = new Caller();
-  const handler = streamingHandlers({ world, runtime: kubelet.runtime })[method];
+  const handler = createStreamingHandlers({ world, runtime: kubelet.runtime })[method];
   if (handler === undefined) throw new Error(method);
   const peer = { commonName: 'apiserver-0', organizations: ['kubelab:apiservers'] };
   const context = { method, peer, from: 'apiserver-0', trace: undefined, signal: caller.stream.signal };
-  const served = (async () => handler(caller.stream, { head, payload: toBytes('') }, context))();
-  served.catch(() => undefined);
-  return { caller, served };
+  const handlerDone = (async () => handler(caller.stream, { head, payload: toBytes('') }, context))();
+  handlerDone.catch(() => undefined);
+  return { caller, handlerDone };
 }
 
 const execRequest = (name: string, command: readonly string[], overrides: object = {}) => ({
@@ -119,8 +119,8 @@ t.test('exec runs in the container, with its environment', async (t) => {
     'kubelet.exec',
     execRequest('box', ['sh', '-c', 'echo $COLOUR $POD_IP; echo bad >&2; exit 7']),
   );
-  await failingExec.served;
-  t.strictSame(failingExec.caller.sent[0]?.head, { code: 101 });
+  await failingExec.handlerDone;
+  t.strictSame(failingExec.caller.receivedMessages[0]?.head, { code: 101 });
   t.match(failingExec.caller.receivedText(channels.stdout), /^green 127\.64\.77\.\d+\n$/);
   t.equal(failingExec.caller.receivedText(channels.stderr), 'bad\n');
   t.match(JSON.parse(failingExec.caller.receivedText(channels.error)), {
@@ -131,11 +131,11 @@ t.test('exec runs in the container, with its environment', async (t) => {
   const teeExec = openStream(kubelet, 'kubelet.exec', execRequest('box', ['tee', '/data/file'], { stdin: true }));
   teeExec.caller.sendText(channels.stdin, 'one ');
   teeExec.caller.sendText(channels.stdin, 'two', true);
-  await teeExec.served;
+  await teeExec.handlerDone;
   t.equal(teeExec.caller.receivedText(channels.stdout), 'one two');
   t.match(teeExec.caller.receivedText(channels.error), /Success/);
   const listingExec = openStream(kubelet, 'kubelet.exec', execRequest('box', ['sh', '-c', 'cat file && ls -A']));
-  await listingExec.served;
+  await listingExec.handlerDone;
   t.equal(
     listingExec.caller.receivedText(channels.stdout),
     'one twofile\n',
@@ -143,18 +143,18 @@ t.test('exec runs in the container, with its environment', async (t) => {
   );
 
   const missingProgramExec = openStream(kubelet, 'kubelet.exec', execRequest('box', ['nothing-of-this-name']));
-  await missingProgramExec.served;
+  await missingProgramExec.handlerDone;
   t.match(missingProgramExec.caller.receivedText(channels.error), /executable file not found in \$PATH/);
   const unknownContainer = openStream(kubelet, 'kubelet.exec', {
     ...execRequest('box', ['true']),
     container: 'other',
   });
-  await t.rejects(unknownContainer.served, { code: 'notFound', message: 'container not found ("other")' });
+  await t.rejects(unknownContainer.handlerDone, { code: 'notFound', message: 'container not found ("other")' });
 });
 
 t.test('exec with a TTY echoes input, applies resizes and sets TERM', async (t) => {
   const kubelet = await startWithPod(t, 'tty', 'sleep 60');
-  const { caller, served } = openStream(
+  const { caller, handlerDone } = openStream(
     kubelet,
     'kubelet.exec',
     execRequest('tty', ['sh', '-c', 'read line; stty size; echo $TERM'], {
@@ -166,7 +166,7 @@ t.test('exec with a TTY echoes input, applies resizes and sets TERM', async (t) 
   caller.sendText(channels.resize, '{"Width":91,"Height":27}\n');
   caller.sendText(channels.resize, 'no size');
   caller.sendText(channels.stdin, 'go\n');
-  await served;
+  await handlerDone;
   t.match(caller.receivedText(channels.stdout), /go\r\n27 91\r\nxterm\r\n/);
 });
 
@@ -184,7 +184,7 @@ t.test('exec commands are stopped when their container stops or their client dis
   const disconnectedExec = openStream(kubelet, 'kubelet.exec', execRequest('ends', command));
   const disconnectedProcess = await waitForProcess(disconnectedExec.caller);
   disconnectedExec.caller.disconnect();
-  await disconnectedExec.served;
+  await disconnectedExec.handlerDone;
   for (let attempt = 0; attempt < 100 && (await world.processes.isAlive(disconnectedProcess)); attempt += 1)
     await world.timers.sleep(20);
   t.notOk(
@@ -196,7 +196,7 @@ t.test('exec commands are stopped when their container stops or their client dis
   const connectedProcess = await waitForProcess(connectedExec.caller);
   const [container] = await kubelet.runtime.ListContainers();
   await kubelet.runtime.StopContainer(container?.id ?? '', 0);
-  await connectedExec.served;
+  await connectedExec.handlerDone;
   t.notOk(await world.processes.isAlive(connectedProcess), 'the command exits when its container stops');
   t.match(connectedExec.caller.receivedText(channels.error), /"ExitCode","message":"137"/);
 });
@@ -227,12 +227,12 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
 
 t.test('a command returns although a background process keeps its output open', async (t) => {
   const kubelet = await startWithPod(t, 'left', 'sleep 60');
-  const { caller, served } = openStream(
+  const { caller, handlerDone } = openStream(
     kubelet,
     'kubelet.exec',
     execRequest('left', ['sh', '-c', 'sleep 50 & echo done']),
   );
-  await served;
+  await handlerDone;
   t.equal(caller.receivedText(channels.stdout), 'done\n');
   t.match(caller.receivedText(channels.error), /Success/);
 });
@@ -249,11 +249,11 @@ t.test('attach streams only new output, and forwards input', async (t) => {
   const options = { uid: 'uid-ask', container: 'main', stdin: true, stdout: true, stderr: true };
   const [container] = await kubelet.runtime.ListContainers();
   while ((await readLogTail(world, container?.logPath ?? '', 1)) === '') await world.timers.sleep(20);
-  const { caller, served } = openStream(kubelet, 'kubelet.attach', options);
+  const { caller, handlerDone } = openStream(kubelet, 'kubelet.attach', options);
   caller.sendText(channels.stdin, 'hello\n');
   await eventually('it answers', () => caller.receivedText(channels.stdout).includes('got hello'));
   caller.sendText(channels.stdin, '', true);
-  await served;
+  await handlerDone;
   t.equal(caller.receivedText(channels.stdout), 'got hello\n');
   t.equal(caller.receivedText(channels.stderr), 'end of input\n');
   t.match(
@@ -274,13 +274,13 @@ t.test('attach to a container with a terminal uses the terminal', async (t) => {
   const options = { uid: 'uid-term', container: 'main', stdin: true, stdout: true, tty: true };
   const firstAttach = openStream(kubelet, 'kubelet.attach', options);
   firstAttach.caller.disconnect();
-  await firstAttach.served;
-  const { caller, served } = openStream(kubelet, 'kubelet.attach', options);
+  await firstAttach.handlerDone;
+  const { caller, handlerDone } = openStream(kubelet, 'kubelet.attach', options);
   caller.sendText(channels.resize, '{"Width":101,"Height":41}');
   caller.sendText(channels.stdin, 'x\n');
   await eventually('the terminal is resized', () => caller.receivedText(channels.stdout).includes('41 101'));
   caller.disconnect();
-  await served;
+  await handlerDone;
   const [container] = await kubelet.runtime.ListContainers();
   t.equal(container?.state, 'CONTAINER_RUNNING', 'the container keeps running after a detach');
 });
@@ -311,14 +311,14 @@ t.test('a forwarded port is a connection to the pod', async (t) => {
   t.teardown(() => server.close());
   const boundAddress = server.address();
   const port = typeof boundAddress === 'object' ? boundAddress?.port : undefined;
-  const { caller, served } = openStream(kubelet, 'kubelet.portForward', { uid: 'uid-web', port });
+  const { caller, handlerDone } = openStream(kubelet, 'kubelet.portForward', { uid: 'uid-web', port });
   caller.sendText(0, 'hello');
   await eventually('it answers', () => caller.receivedText(undefined).includes('hello'));
   caller.end();
-  await served;
+  await handlerDone;
   t.equal(caller.receivedText(undefined), 'you said hello; bye', 'the response arrives after a half-close');
   const closedPortForward = openStream(kubelet, 'kubelet.portForward', { uid: 'uid-web', port: 1 });
-  await t.rejects(closedPortForward.served, { code: 'failedPrecondition', message: /connection refused/ });
+  await t.rejects(closedPortForward.handlerDone, { code: 'failedPrecondition', message: /connection refused/ });
 });
 
 t.test('tar commands get host paths, but store container paths in the archive', (t) => {

@@ -26,7 +26,7 @@ function makeCounters(seconds: number, samples: readonly ContainerSample[]): Cou
   const idOf = ({ pod, attempt }: ContainerSample) => `${pod}_main_${attempt}`;
   const times = { createdAtMs: 1, startedAtMs: 1, finishedAtMs: 0 };
   const commonFields = { name: 'main', image: 'app', ...times };
-  const use = (cpuSeconds: number) => ({
+  const usageOf = (cpuSeconds: number) => ({
     cpuNanoSeconds: cpuSeconds * 1e9,
     cpuNanoCores: 0,
     memoryBytes: 100,
@@ -46,10 +46,10 @@ function makeCounters(seconds: number, samples: readonly ContainerSample[]): Cou
     ...podRefOf(sample.pod),
     startedAtMs: 0,
     containers:
-      sample.cpuSeconds === undefined ? [] : [{ ...commonFields, ...use(sample.cpuSeconds), id: idOf(sample), processes: 1 }],
+      sample.cpuSeconds === undefined ? [] : [{ ...commonFields, ...usageOf(sample.cpuSeconds), id: idOf(sample), processes: 1 }],
   }));
   const machine = { cpus: 4, memoryBytes: 4_000, availableMemoryBytes: 0, freeDiskBytes: 0 };
-  const kubelet = { ...use(seconds / 10), startedAtMs: 5 };
+  const kubelet = { ...usageOf(seconds / 10), startedAtMs: 5 };
   return {
     atMs: seconds * 1_000,
     snapshot: { nodeName: 'node-1', timeMs: 0, kubelet, machine, pods },
@@ -154,7 +154,7 @@ t.test('a pod that terminates between two samples still gets a data point', asyn
   api.putPod(shellPod('brief', 'exec sleep 60', { restartPolicy: 'Never' }));
   await eventually('it runs', () => mainContainerStatus(api.pod('brief'))?.state?.running);
   const containerIds = (await runtime.ListContainers()).map(({ id }) => id);
-  await sampler.started(containerIds);
+  await sampler.onContainersStarted(containerIds);
   for (const id of containerIds) await runtime.StopContainer(id, 0);
   await sampler.recordSnapshot(10_000, await new StatsCollector(dependencies).snapshot());
   const [, pods] = (journal.read('usage', 0, 1e6)?.lines ?? []).map((line): UsageSample => JSON.parse(line));

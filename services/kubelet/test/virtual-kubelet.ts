@@ -97,9 +97,9 @@ export function virtualKubelet(
   const events = new EventRecorder({ world, log, client, component: 'kubelet' });
   const backoff = new Backoff(10_000);
   const services = { list: () => [] };
-  const shared = { world, log, client, runtime, events, pods, services, queue, backoff, tracer };
+  const dependencies = { world, log, client, runtime, events, pods, services, queue, backoff, tracer };
   const isShuttingDown = () => shutdown.hasStarted;
-  const options = { ...shared, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, isShuttingDown };
+  const options = { ...dependencies, nodeIp: '127.0.0.1', nodeName: 'node-1', allocatable, isShuttingDown };
   let podManager = new PodManager(options);
   pods.start();
   void runWorkers(queue, (key, context) => podManager.reconcile(key, context), {

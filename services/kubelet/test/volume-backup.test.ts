@@ -73,15 +73,15 @@ t.test('a volume comes back with its modes, owners, times and links, also by tar
   execFileSync('rm', ['-rf', `${root}/a`, `${root}/b`, `${root}/c`]);
 });
 
-function writeRandomTree(top: string, seed: number): void {
+function writeRandomTree(treeRoot: string, seed: number): void {
   const { random } = createSimulation({ seed }).world('test');
   const randomInt = (limit: number) => Buffer.from(random.bytes(4)).readUInt32LE() % limit;
-  const [folders, files]: [string[], string[]] = [[top], []];
-  fs.mkdirSync(top, { recursive: true });
+  const [folders, files]: [string[], string[]] = [[treeRoot], []];
+  fs.mkdirSync(treeRoot, { recursive: true });
   for (let count = 0; count < 12; count += 1) {
     const path = `${folders[randomInt(folders.length)]}/${count}${['a', ' ', '€', '\n', '='][randomInt(5)]?.repeat(randomInt(70))}`;
     const [kind, previousFile] = [randomInt(6), files.at(-1)];
-    if (kind === 0) folders.push(fs.mkdirSync(path, { recursive: true }) ?? top);
+    if (kind === 0) folders.push(fs.mkdirSync(path, { recursive: true }) ?? treeRoot);
     else if (kind === 1 && previousFile !== undefined) fs.linkSync(previousFile, path);
     else if (kind === 2) fs.symlinkSync('x'.repeat(1 + randomInt(200)), path);
     else {
@@ -132,7 +132,7 @@ t.test(
 
 t.test('files that change during a backup are reported, and the rest can be restored', async (t) => {
   const root = t.testdir();
-  const [top, file] = [`${root}/${volume}`, `${root}/${volume}/d/f`];
+  const [volumeRoot, file] = [`${root}/${volume}`, `${root}/${volume}/d/f`];
   // Each case has the chunk after which the volume changes, the change, and the expected warning.
   const cases: [number, () => void, RegExp][] = [
     [4, () => fs.truncateSync(file), /d\/f" shrank .* 1737856 zero bytes/],
@@ -142,7 +142,7 @@ t.test('files that change during a backup are reported, and the rest can be rest
     [1, () => fs.renameSync(file, `${root}/moved`), /v\/d" gained or lost files/],
   ];
   for (const [changeAfterChunk, change, expectedWarning] of cases) {
-    fs.mkdirSync(`${top}/d`, { recursive: true });
+    fs.mkdirSync(`${volumeRoot}/d`, { recursive: true });
     fs.writeFileSync(file, Buffer.alloc(2_000_000, 1));
     // Sleep before the change, because file timestamps can be as coarse as 10 ms.
     const { archive, gaps } = await backUpVolume(root, (chunks) => chunks === changeAfterChunk && sleep(25).then(change));
@@ -157,33 +157,33 @@ t.test('no entry leaves its volume', async (t) => {
   const root = t.testdir({ outside: { file: 'x' } });
   const makeTarEntry = (path: string, type: Header['type'], target = '') =>
     tarHeader({ path, type, target, mode: 0o777, uid: 0, gid: 0, mtimeSeconds: 0 });
-  const top = makeTarEntry(volume, 'directory');
+  const rootEntry = makeTarEntry(volume, 'directory');
   const escapingLink = makeTarEntry(`${volume}/out`, 'symlink', `${root}/outside`);
   const cases: [Buffer[], RegExp][] = [
-    [[top, makeTarEntry(`${volume}/../../outside/new`, 'file')], /points outside/],
-    [[top, makeTarEntry(`${root}/outside/new`, 'file')], /is not in a folder of/],
+    [[rootEntry, makeTarEntry(`${volume}/../../outside/new`, 'file')], /points outside/],
+    [[rootEntry, makeTarEntry(`${root}/outside/new`, 'file')], /is not in a folder of/],
     [[makeTarEntry(volume, 'symlink', `${root}/outside`)], /is not in a folder of/],
-    [[top, escapingLink, makeTarEntry(`${volume}/out/new`, 'file')], /is not in a folder of/],
-    [[top, makeTarEntry(`${volume}/hard`, 'link', `${root}/outside/file`)], /outside of its volume/],
+    [[rootEntry, escapingLink, makeTarEntry(`${volume}/out/new`, 'file')], /is not in a folder of/],
+    [[rootEntry, makeTarEntry(`${volume}/hard`, 'link', `${root}/outside/file`)], /outside of its volume/],
     [
-      [top, escapingLink, makeTarEntry(`${volume}/hard`, 'link', `${volume}/out/file`)],
+      [rootEntry, escapingLink, makeTarEntry(`${volume}/hard`, 'link', `${volume}/out/file`)],
       /something other than a file/,
     ],
   ];
   const listingBefore = listFiles(`${root}/outside`);
   for (const [entries, reason] of cases)
     await t.rejects(foldersIn(root).stage(volume, Readable.from(entries)), reason);
-  const toFile = makeTarEntry(`${volume}/f`, 'symlink', `${root}/outside/new`);
-  const twice = [
-    top,
+  const escapingFileLink = makeTarEntry(`${volume}/f`, 'symlink', `${root}/outside/new`);
+  const duplicateEntries = [
+    rootEntry,
     escapingLink,
-    toFile,
+    escapingFileLink,
     makeTarEntry(`${volume}/f`, 'file'),
     makeTarEntry(`${volume}/out`, 'directory'),
   ];
-  await foldersIn(root).stage(volume, Readable.from([...twice, makeTarEntry(`${volume}/out/new`, 'file')]));
+  await foldersIn(root).stage(volume, Readable.from([...duplicateEntries, makeTarEntry(`${volume}/out/new`, 'file')]));
   t.ok(fs.lstatSync(`${root}/volumes/.staged-v/f`).isFile(), 'a later entry replaces a link');
-  await t.rejects(foldersIn(root).stage('volumes/..', Readable.from([top])), /names no volume/);
+  await t.rejects(foldersIn(root).stage('volumes/..', Readable.from([rootEntry])), /names no volume/);
   t.strictSame(listFiles(`${root}/outside`), listingBefore);
 });
 

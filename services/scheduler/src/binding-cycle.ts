@@ -33,16 +33,16 @@ export function runPermitPlugins(profile: Profile, podInfo: PodInfo, nodeName: s
 }
 
 /** Rolls back the Reserve plugins in reverse order. */
-export function unreserve(profile: Profile, podInfo: PodInfo, nodeName: string): void {
+export function runUnreservePlugins(profile: Profile, podInfo: PodInfo, nodeName: string): void {
   for (const plugin of [...profile.plugins.reserve].reverse()) plugin.unreserve?.(podInfo, nodeName);
 }
 
 /** Waits until all permits are granted. Returns a rejection after the shortest timeout. */
 export async function awaitPermits(waits: readonly PermitWait[], sleep: Sleep): Promise<Status | undefined> {
   if (waits.length === 0) return undefined;
-  const stopTimer = new AbortController();
+  const timerAbort = new AbortController();
   const timeoutMs = Math.min(...waits.map((wait) => wait.timeoutMs));
-  const timeout = sleep(timeoutMs, stopTimer.signal).then(
+  const timeout = sleep(timeoutMs, timerAbort.signal).then(
     () => unschedulable('Permit', `timed out waiting for permit after ${timeoutMs} ms`),
     () => undefined,
   );
@@ -50,7 +50,7 @@ export async function awaitPermits(waits: readonly PermitWait[], sleep: Sleep): 
     statuses.find((rejection) => rejection !== undefined),
   );
   const status = await Promise.race([firstRejection, timeout]);
-  stopTimer.abort();
+  timerAbort.abort();
   return status;
 }
 

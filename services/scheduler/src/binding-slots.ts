@@ -12,14 +12,14 @@ export class BindingSlots {
   }
 
   /** Acquires a slot without waiting. Returns false if no slot is free. */
-  tryTake(): boolean {
+  tryAcquire(): boolean {
     if (this.#freeSlots === 0) return false;
     this.#freeSlots -= 1;
     return true;
   }
 
-  async take(): Promise<void> {
-    if (this.tryTake()) return;
+  async acquire(): Promise<void> {
+    if (this.tryAcquire()) return;
     await new Promise<void>((resolve) => {
       this.#waiters.push(resolve);
     });
@@ -33,12 +33,12 @@ export class BindingSlots {
   }
 
   /** Releases the caller's slot while `wait` runs, and reacquires a slot afterwards. */
-  async without<T>(wait: () => Promise<T>): Promise<T> {
+  async releaseDuring<T>(wait: () => Promise<T>): Promise<T> {
     this.release();
     try {
       return await wait();
     } finally {
-      await this.take();
+      await this.acquire();
     }
   }
 }

@@ -7,7 +7,7 @@ import { seriesEventKind } from './informers.js';
 /** The maximum number of queued Events. Additional Events are dropped, and their number is logged. */
 const pendingMax = 10_000;
 /** The same concurrency limit as for bindings, so that Events keep up with bindings. */
-const writesMax = 64;
+const concurrentWritesMax = 64;
 /**
  * The maximum number of Events tracked for deduplication. Each repetition of an untracked Event is written as
  * a separate Event.
@@ -39,7 +39,7 @@ interface EventSeries {
   readonly trace: Traceparent | undefined;
   count: number;
   lastObservedAtMs: number;
-  writtenMs: number;
+  writtenAtMs: number;
 }
 
 interface WriterDependencies {
@@ -60,7 +60,7 @@ export class EventWriter {
   /** Recent FailedScheduling Events, keyed by the pod's UID and resourceVersion. */
   readonly #openSeries = new Map<string, EventSeries>();
   readonly #pendingWrites = new Set<EventSeries>();
-  #timer: Timer | undefined;
+  #flushTimer: Timer | undefined;
   #lastNameNanos = 0n;
   #isWriting = false;
   #droppedCount = 0;
@@ -70,12 +70,12 @@ export class EventWriter {
   }
 
   start(): void {
-    this.#timer = this.#dependencies.world.timers.setInterval(() => this.#flushSeries(), seriesIdleMs);
+    this.#flushTimer = this.#dependencies.world.timers.setInterval(() => this.#flushSeries(), seriesIdleMs);
   }
 
   stop(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#flushTimer?.cancel();
+    this.#flushTimer = undefined;
     this.#pendingWrites.clear();
   }
 
@@ -91,7 +91,7 @@ export class EventWriter {
       return;
     }
     const event = this.#buildEvent(pod, input, nowMs);
-    const newSeries = { event, trace: input.trace, count: 1, lastObservedAtMs: nowMs, writtenMs: nowMs };
+    const newSeries = { event, trace: input.trace, count: 1, lastObservedAtMs: nowMs, writtenAtMs: nowMs };
     if (mayRepeat && this.#openSeries.size < openSeriesMax) this.#openSeries.set(key, newSeries);
     this.#enqueue(newSeries);
   }
@@ -123,13 +123,13 @@ export class EventWriter {
     for (const [key, series] of this.#openSeries) {
       const isFinished = nowMs - series.lastObservedAtMs > seriesIdleMs;
       if (isFinished) this.#openSeries.delete(key);
-      if (series.count > 2 && (isFinished || nowMs - series.writtenMs >= refreshIntervalMs)) this.#enqueue(series);
+      if (series.count > 2 && (isFinished || nowMs - series.writtenAtMs >= refreshIntervalMs)) this.#enqueue(series);
     }
   }
 
   #enqueue(series: EventSeries): void {
     // Without a timer, the writer is not running.
-    if (this.#timer === undefined) return;
+    if (this.#flushTimer === undefined) return;
     if (this.#pendingWrites.size < pendingMax) this.#pendingWrites.add(series);
     else this.#droppedCount += 1;
     if (!this.#isWriting) void this.#writePending();
@@ -141,14 +141,14 @@ export class EventWriter {
       this.#pendingWrites.delete(series);
       try {
         await this.#write(series);
-        series.writtenMs = world.clock.nowMs();
+        series.writtenAtMs = world.clock.nowMs();
       } catch (error) {
         if (!(error instanceof ApiError)) throw error;
         log.debug({ reason: series.event.reason, error: error.message }, 'an Event could not be written');
       }
     };
     this.#isWriting = true;
-    while (this.#pendingWrites.size > 0) await Promise.all([...this.#pendingWrites].slice(0, writesMax).map(tryWrite));
+    while (this.#pendingWrites.size > 0) await Promise.all([...this.#pendingWrites].slice(0, concurrentWritesMax).map(tryWrite));
     this.#isWriting = false;
     if (this.#droppedCount > 0) log.warn({ dropped: this.#droppedCount }, 'too many events at once; some were dropped');
     this.#droppedCount = 0;

@@ -51,12 +51,12 @@ export class PodTraces {
     try {
       return run(timedProfile(profile, now, times));
     } finally {
-      for (const [plugin, tookMs] of times) span.set(`scheduler.plugin.${plugin}_ms`, roundToMicroseconds(tookMs));
+      for (const [plugin, durationMs] of times) span.set(`scheduler.plugin.${plugin}_ms`, roundToMicroseconds(durationMs));
       span.end();
     }
   }
 }
 
-function roundToMicroseconds(tookMs: number): number {
-  return Math.round(tookMs * 1_000) / 1_000;
+function roundToMicroseconds(durationMs: number): number {
+  return Math.round(durationMs * 1_000) / 1_000;
 }

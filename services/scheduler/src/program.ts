@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { ApiError, isObject, type Pod, parseFirstDocument, podKind } from '@kubelab/api';
-import { Client, connectApiserver, splitKey, watchableProcess } from '@kubelab/client';
+import { Client, connectApiserver, splitKey, createWatchableProcess } from '@kubelab/client';
 import {
   hostProgram,
   isKubernetesProgram,
@@ -31,7 +31,7 @@ export async function startProgram(
   let isActive = () => false;
   const services = [config.debug, whyService(new Client(transport), program, () => isActive())];
   const server = await serveWire(context, { address: config.listen, tls, services });
-  const { address } = watchableProcess(context, { name, address: server.address, tls });
+  const { address } = createWatchableProcess(context, { name, address: server.address, tls });
   const options = { world, telemetry, transport, tls, name, address, program };
   const hostedProgram = await hostProgram({ ...options, lease: leaseName, kubernetesFlags: {} });
   isActive = () => hostedProgram.role() === 'active';
@@ -60,11 +60,11 @@ export async function withConfigCopy(
     text.startsWith('--config=') ? text.split(/=(.*)/s, 2) : text,
   );
   const flagIndex = args.indexOf('--config');
-  const [, userPath] = flagIndex < 0 ? [] : args.splice(flagIndex, 2);
+  const [, userConfigPath] = flagIndex < 0 ? [] : args.splice(flagIndex, 2);
   if (flagIndex < 0 && clusterConfigPath === '') return program;
-  if (flagIndex >= 0 && !userPath?.startsWith('/'))
+  if (flagIndex >= 0 && !userConfigPath?.startsWith('/'))
     throw new Error('--config needs the absolute path of a file');
-  const path = userPath ?? clusterConfigPath;
+  const path = userConfigPath ?? clusterConfigPath;
   const parsedConfig = await readUserFile(disk, path)
     .then(parseFirstDocument)
     .catch((error: unknown) => Promise.reject(withFileName(path, error)));

@@ -22,7 +22,7 @@ export class SchedulerMetrics {
   constructor(
     world: Pick<World, 'clock'>,
     metrics: Metrics,
-    sizes: () => { readonly queue: QueueSizes | undefined; readonly cache: Readonly<Record<string, number>> },
+    readSizes: () => { readonly queue: QueueSizes | undefined; readonly cache: Readonly<Record<string, number>> },
   ) {
     this.#world = world;
     const labelNames = ['result', 'profile'];
@@ -73,21 +73,21 @@ export class SchedulerMetrics {
     );
     this.#preemptions.add({}, 0);
     metrics.onCollect(() => {
-      const { queue, cache } = sizes();
+      const { queue, cache } = readSizes();
       for (const name of ['active', 'backoff', 'unschedulable', 'gated'] as const)
         pendingPodsGauge.set({ queue: name }, queue?.[name] ?? 0);
       for (const [type, count] of Object.entries(cache)) cacheSizeGauge.set({ type }, count);
     });
   }
 
-  recordAlgorithmDuration(startedMs: number): void {
-    this.#algorithmSeconds.observe({}, this.#secondsSince(startedMs));
+  recordAlgorithmDuration(startedAtMs: number): void {
+    this.#algorithmSeconds.observe({}, this.#secondsSince(startedAtMs));
   }
 
-  recordAttempt(result: AttemptResult, profile: string, startedMs: number): void {
+  recordAttempt(result: AttemptResult, profile: string, startedAtMs: number): void {
     const labels = { result, profile };
     this.#attempts.add(labels);
-    this.#attemptSeconds.observe(labels, this.#secondsSince(startedMs));
+    this.#attemptSeconds.observe(labels, this.#secondsSince(startedAtMs));
   }
 
   recordPodBound({ attempts, addedAtMs }: QueuedPod): void {
@@ -104,7 +104,7 @@ export class SchedulerMetrics {
     this.#victims.observe({}, victims);
   }
 
-  #secondsSince(startedMs: number): number {
-    return (this.#world.clock.monotonicMs() - startedMs) / 1000;
+  #secondsSince(startedAtMs: number): number {
+    return (this.#world.clock.monotonicMs() - startedAtMs) / 1000;
   }
 }

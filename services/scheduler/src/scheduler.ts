@@ -3,7 +3,7 @@ import { type Client, podSubject } from '@kubelab/client';
 import type { Journal, Logger, Metrics, Step, StepCause, Subject, Tracer } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { ApiActions } from './actions.js';
-import { awaitPermits, bindPod, runPermitPlugins, runReservePlugins, unreserve } from './binding-cycle.js';
+import { awaitPermits, bindPod, runPermitPlugins, runReservePlugins, runUnreservePlugins } from './binding-cycle.js';
 import { BindingSlots } from './binding-slots.js';
 import { SchedulerCache } from './cache/cache.js';
 import { Snapshot } from './cache/snapshot.js';
@@ -61,14 +61,14 @@ export class Scheduler {
   readonly #dependencies: SchedulerDependencies;
   readonly #informers: Informers;
   readonly #eventWriter: EventWriter;
-  readonly #statuses: StatusWriter;
+  readonly #statusWriter: StatusWriter;
   readonly #profiles: ReadonlyMap<string, Profile>;
   readonly #cache = new SchedulerCache();
   readonly #snapshot = new Snapshot();
   readonly #nominator = new Nominator();
   readonly #decisionLog = new DecisionLog();
   readonly #searchStart = { index: 0 };
-  readonly #slots = new BindingSlots(concurrentBindingsMax);
+  readonly #bindingSlots = new BindingSlots(concurrentBindingsMax);
   readonly #traces: PodTraces;
   readonly #hintTables: ReadonlyMap<string, HintTable>;
   readonly #metrics: SchedulerMetrics | undefined;
@@ -82,7 +82,7 @@ export class Scheduler {
     this.#traces = new PodTraces(dependencies.tracer);
     this.#informers = new Informers(client, { world, log });
     this.#eventWriter = new EventWriter({ world, log, client, instance: dependencies.name ?? 'scheduler-0' });
-    this.#statuses = new StatusWriter({ world, log, client });
+    this.#statusWriter = new StatusWriter({ world, log, client });
     const sizes = () => ({
       queue: this.#queue?.sizes,
       cache: { nodes: this.#cache.nodeCount, pods: this.#cache.podCount },
@@ -100,7 +100,7 @@ export class Scheduler {
         traceOf: (pod) => this.#traces.get(pod),
       }),
       random: world.random,
-      sleep: (delayMs) => this.#slots.without(() => world.timers.sleep(delayMs)),
+      sleep: (delayMs) => this.#bindingSlots.releaseDuring(() => world.timers.sleep(delayMs)),
       activate: ({ key }) => this.#queue?.activate(key),
       retry: ({ key }) => this.#queue?.retry(key),
       now: () => world.clock.monotonicMs(),
@@ -112,7 +112,7 @@ export class Scheduler {
       informers: this.#informers,
       cache: this.#cache,
       nominator: this.#nominator,
-      statuses: this.#statuses,
+      statuses: this.#statusWriter,
       traces: this.#traces,
       isResponsibleFor: (pod) => this.#profiles.has(pod.spec?.schedulerName ?? ''),
       queue: () => this.#queue,
@@ -164,7 +164,7 @@ export class Scheduler {
   whatIf(pod: Pod): DecisionRecord {
     const schedulerName = pod.spec?.schedulerName ?? '';
     const profile = this.#profiles.get(schedulerName);
-    const startedMs = this.#dependencies.world.clock.monotonicMs();
+    const startedAtMs = this.#dependencies.world.clock.monotonicMs();
     const info = createPodInfo(pod);
     this.#snapshot.update(this.#cache);
     const decision: Decision =
@@ -183,7 +183,7 @@ export class Scheduler {
             },
             info,
           );
-    return describeDecision(this.#decisionMetadata({ info, attempts: 0 }, startedMs), decision);
+    return describeDecision(this.#decisionMetadata({ info, attempts: 0 }, startedAtMs), decision);
   }
 
   /** Schedules pods until the signal aborts. */
@@ -251,10 +251,10 @@ export class Scheduler {
     for (;;) {
       const queuedPod = queue.tryTake() ?? (await queue.take());
       if (queuedPod === undefined) return;
-      if (!this.#slots.tryTake()) await this.#slots.take();
+      if (!this.#bindingSlots.tryAcquire()) await this.#bindingSlots.acquire();
       const binding = this.#scheduleOne(queue, queuedPod);
-      if (binding === undefined) this.#slots.release();
-      else void binding.finally(() => this.#slots.release());
+      if (binding === undefined) this.#bindingSlots.release();
+      else void binding.finally(() => this.#bindingSlots.release());
       if (clock.monotonicMs() - sliceStartMs < timeSliceMs) continue;
       await new Promise<void>((resolve) => {
         timers.setImmediate(resolve);
@@ -263,12 +263,12 @@ export class Scheduler {
     }
   }
 
-  #decisionMetadata({ info, attempts }: Pick<QueuedPod, 'info' | 'attempts'>, startedMs: number) {
+  #decisionMetadata({ info, attempts }: Pick<QueuedPod, 'info' | 'attempts'>, startedAtMs: number) {
     const { clock } = this.#dependencies.world;
     return {
       pod: info.key,
       timeMs: clock.nowMs(),
-      tookMs: clock.monotonicMs() - startedMs,
+      tookMs: clock.monotonicMs() - startedAtMs,
       attempt: attempts,
       profile: info.pod.spec?.schedulerName ?? '',
       nodes: this.#snapshot.nodes.length,
@@ -288,7 +288,7 @@ export class Scheduler {
       return undefined;
     }
     const { clock, random } = this.#dependencies.world;
-    const startedMs = clock.monotonicMs();
+    const startedAtMs = clock.monotonicMs();
     this.#snapshot.update(this.#cache);
     const cycleContext = {
       snapshot: this.#snapshot,
@@ -297,34 +297,34 @@ export class Scheduler {
       start: this.#searchStart,
     };
     const now = () => clock.monotonicMs();
-    const decision = this.#traces.traceCycle(info.key, profile, now, (used) =>
-      schedulePod({ ...cycleContext, profile: used }, info),
+    const decision = this.#traces.traceCycle(info.key, profile, now, (tracedProfile) =>
+      schedulePod({ ...cycleContext, profile: tracedProfile }, info),
     );
-    this.#metrics?.recordAlgorithmDuration(startedMs);
-    const record = describeDecision(this.#decisionMetadata(queuedPod, startedMs), decision);
+    this.#metrics?.recordAlgorithmDuration(startedAtMs);
+    const record = describeDecision(this.#decisionMetadata(queuedPod, startedAtMs), decision);
     this.#decisionLog.add(record);
     this.onDecision?.(record);
     if (decision.kind !== 'fits') {
       const result = decision.kind === 'error' ? 'error' : 'unschedulable';
-      this.#metrics?.recordAttempt(result, profile.schedulerName, startedMs);
+      this.#metrics?.recordAttempt(result, profile.schedulerName, startedAtMs);
       this.#handleFailedCycle(queue, queuedPod, decision);
       return undefined;
     }
     return this.#reserveAndBind(
-      { queue, queuedPod, profile, startedMs, record, nodeName: decision.node.name },
+      { queue, queuedPod, profile, startedAtMs, record, nodeName: decision.node.name },
       decision.node,
     );
   }
 
   /** Runs assume, reserve and permit. The rest of the binding runs concurrently. */
   #reserveAndBind(binding: Omit<PendingBinding, 'waits'>, node: NodeInfo): Promise<void> | undefined {
-    const { queue, queuedPod, profile, startedMs } = binding;
+    const { queue, queuedPod, profile, startedAtMs } = binding;
     const { info } = queuedPod;
     this.#cache.assume(info, node.name);
     const rejectionOrWaits = runReservePlugins(profile, info, node) ?? runPermitPlugins(profile, info, node.name);
     if ('code' in rejectionOrWaits) {
-      this.#undo(queue, profile, info, node.name);
-      this.#metrics?.recordAttempt(resultOf(rejectionOrWaits), profile.schedulerName, startedMs);
+      this.#rollBack(queue, profile, info, node.name);
+      this.#metrics?.recordAttempt(resultOf(rejectionOrWaits), profile.schedulerName, startedAtMs);
       this.#handleRejection(queue, queuedPod, rejectionOrWaits);
       return undefined;
     }
@@ -333,25 +333,25 @@ export class Scheduler {
 
   /** Waits for the permits, then runs the bind plugin, which sends the Binding to an apiserver. */
   async #bind(binding: PendingBinding): Promise<void> {
-    const { queue, queuedPod, profile, nodeName, waits, startedMs } = binding;
+    const { queue, queuedPod, profile, nodeName, waits, startedAtMs } = binding;
     const { info } = queuedPod;
     const { world, log, tracer, journal } = this.#dependencies;
     const span = this.#traces.startSpan('bind', info.key);
     const sleep = (delayMs: number, signal: AbortSignal) => world.timers.sleep(delayMs, signal);
     const permitRejection =
-      waits.length === 0 ? undefined : await this.#slots.without(() => awaitPermits(waits, sleep));
-    await this.#statuses.dropAndWait(info.key);
+      waits.length === 0 ? undefined : await this.#bindingSlots.releaseDuring(() => awaitPermits(waits, sleep));
+    await this.#statusWriter.dropAndWait(info.key);
     const shouldNominate =
       hasFeature(world, 'NominatedNodeNameForExpectation') &&
       profile.plugins.preBind.some((plugin) => plugin.needsPreBind?.(info));
-    if (shouldNominate) await this.#statuses.nominate(info.pod, nodeName);
+    if (shouldNominate) await this.#statusWriter.nominate(info.pod, nodeName);
     const timeMs = tracer?.nowMs();
     const status = permitRejection ?? (await bindPod(profile, info, nodeName));
     if (status !== undefined) {
-      this.#metrics?.recordAttempt(resultOf(status), profile.schedulerName, startedMs);
+      this.#metrics?.recordAttempt(resultOf(status), profile.schedulerName, startedAtMs);
       span?.end(status.reasons.join(', '));
       log.warn({ pod: info.key, node: nodeName, error: status.reasons.join(', ') }, 'binding failed');
-      this.#undo(queue, profile, info, nodeName);
+      this.#rollBack(queue, profile, info, nodeName);
       this.#handleRejection(queue, queuedPod, status, shouldNominate ? '' : undefined);
       return;
     }
@@ -373,7 +373,7 @@ export class Scheduler {
     });
     this.#traces.forget(info.key);
     span?.end();
-    this.#metrics?.recordAttempt('scheduled', profile.schedulerName, startedMs);
+    this.#metrics?.recordAttempt('scheduled', profile.schedulerName, startedAtMs);
     this.#metrics?.recordPodBound(queuedPod);
   }
 
@@ -381,8 +381,8 @@ export class Scheduler {
    * Releases what was reserved for a pod that could not be bound, and requeues the pods that may now fit on
    * the node.
    */
-  #undo(queue: SchedulingQueue, profile: Profile, info: PodInfo, nodeName: string): void {
-    unreserve(profile, info, nodeName);
+  #rollBack(queue: SchedulingQueue, profile: Profile, info: PodInfo, nodeName: string): void {
+    runUnreservePlugins(profile, info, nodeName);
     this.#cache.forget(info);
     const { pod } = info;
     if (pod.spec !== undefined)
@@ -414,8 +414,8 @@ export class Scheduler {
     const { nominatedNode, plugins } = decision;
     // If the cluster has no nodes, no plugin rejected the pod. Use the hints of these two plugins, so that
     // adding a node requeues the pod.
-    const waitsFor = plugins.size === 0 ? new Set(['NodeName', 'NodeUnschedulable']) : plugins;
-    this.#requeueAndReport(queue, queuedPod, waitsFor, { reason: 'Unschedulable', message, nominatedNode });
+    const hintPlugins = plugins.size === 0 ? new Set(['NodeName', 'NodeUnschedulable']) : plugins;
+    this.#requeueAndReport(queue, queuedPod, hintPlugins, { reason: 'Unschedulable', message, nominatedNode });
   }
 
   #requeueAndReport(
@@ -433,9 +433,9 @@ export class Scheduler {
     }
     const info = pod === queuedPod.info.pod ? queuedPod.info : createPodInfo(pod);
     if (failure.nominatedNode !== undefined) this.#nominator.set(info, failure.nominatedNode);
-    queue.unschedulable(queuedPod, info, plugins);
+    queue.markUnschedulable(queuedPod, info, plugins);
     this.#eventWriter.record(pod, { reason: 'FailedScheduling', note: truncateMessage(failure.message) });
-    this.#statuses.reportFailure(pod, failure);
+    this.#statusWriter.reportFailure(pod, failure);
     if (queuedPod.attempts > 1) return;
     const text = `finds no node for pod ${key}: ${failure.message}`;
     this.#dependencies.tracer?.recordStep({ kind: 'pod.unschedulable', ...subjectAndCauses(pod, false), text });
@@ -450,7 +450,7 @@ interface PendingBinding {
   readonly record: DecisionRecord;
   readonly waits: readonly PermitWait[];
   /** Monotonic time when the cycle began. */
-  readonly startedMs: number;
+  readonly startedAtMs: number;
 }
 
 /** Links a scheduling step in the cluster's timeline to its pod and to the earlier steps that led to it. */

@@ -1,4 +1,4 @@
-import { Client, connectCluster, LeaderElector, watchableProcess } from '@kubelab/client';
+import { Client, connectCluster, LeaderElector, createWatchableProcess } from '@kubelab/client';
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
@@ -43,7 +43,7 @@ export async function startScheduler(world: World, config: SchedulerConfig): Pro
     identity: name,
     // Standbys normally watch the leader's process for faster failover. This is disabled for an external
     // cluster, where the leader's loopback address may refer to another machine.
-    watchable: kubeconfig === undefined ? watchableProcess(context, { name, address, tls }) : undefined,
+    watchable: kubeconfig === undefined ? createWatchableProcess(context, { name, address, tls }) : undefined,
     lead: (signal) => scheduler.lead(signal),
   });
   scheduler.start();

@@ -5,7 +5,7 @@ import type { World } from '@kubelab/world';
 import { truncateMessage } from './framework/fit-error.js';
 
 /** The maximum number of concurrent status patches. */
-const writesMax = 16;
+const concurrentWritesMax = 16;
 
 export interface SchedulingFailure {
   readonly reason: 'Unschedulable' | 'SchedulerError';
@@ -42,7 +42,7 @@ export class StatusWriter {
       return;
     const nominatedNode = failure.nominatedNode ?? this.#pendingWrites.get(keyOf(pod))?.mark.nominatedNode;
     this.#pendingWrites.set(keyOf(pod), { pod, mark: { reason: failure.reason, message, nominatedNode } });
-    if (this.#activeWriters < writesMax) void this.#runWriter();
+    if (this.#activeWriters < concurrentWritesMax) void this.#runWriter();
   }
 
   /** Discards the pending change of a pod that was bound or deleted. */
@@ -69,7 +69,7 @@ export class StatusWriter {
     for (let [next] = this.#pendingWrites; next !== undefined; [next] = this.#pendingWrites) {
       const [key, { pod, mark: failure }] = next;
       this.#pendingWrites.delete(key);
-      const write = Promise.resolve(this.#inFlightWrites.get(key)).then(() => this.#writeOne(pod, failure));
+      const write = Promise.resolve(this.#inFlightWrites.get(key)).then(() => this.#writeFailure(pod, failure));
       this.#inFlightWrites.set(key, write);
       await write;
       if (this.#inFlightWrites.get(key) === write) this.#inFlightWrites.delete(key);
@@ -77,7 +77,7 @@ export class StatusWriter {
     this.#activeWriters -= 1;
   }
 
-  async #writeOne(pod: Pod, { reason, message, nominatedNode }: SchedulingFailure): Promise<void> {
+  async #writeFailure(pod: Pod, { reason, message, nominatedNode }: SchedulingFailure): Promise<void> {
     const condition = {
       type: 'PodScheduled',
       status: 'False',

@@ -3,35 +3,35 @@ import { SchedulerCache } from '../src/cache/cache.js';
 import { DomainCounts, type DomainQuery } from '../src/cache/domain-counts.js';
 import { Snapshot } from '../src/cache/snapshot.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { node, makePod, withRequests, zone } from './support.js';
+import { node, makePod, withRequests, zoneLabel } from './support.js';
 
-const makePodInfo = (...shape: Parameters<typeof makePod>) => createPodInfo(makePod(...shape));
+const makePodInfo = (...args: Parameters<typeof makePod>) => createPodInfo(makePod(...args));
 
 t.test('an assumed pod uses its resources until it is observed, forgotten or expired', async (t) => {
   const cache = new SchedulerCache();
   cache.putNode(node('a'));
-  const used = () => cache.node('a')?.milliCpu;
+  const requestedMilliCpu = () => cache.node('a')?.milliCpu;
   t.ok(cache.assume(makePodInfo('x', withRequests('1')), 'a'));
   t.notOk(cache.assume(makePodInfo('x', withRequests('1')), 'a'), 'a pod cannot be assumed twice');
-  t.equal(used(), 1_000);
+  t.equal(requestedMilliCpu(), 1_000);
   cache.forget(makePodInfo('x'));
-  t.equal(used(), 0);
+  t.equal(requestedMilliCpu(), 0);
 
   cache.assume(makePodInfo('x', withRequests('1')), 'a');
   t.strictSame(cache.expire(1e9), [], 'a pod does not expire while its binding is in progress');
   cache.finishBinding(makePodInfo('x'), 0);
   t.strictSame(cache.expire(29_999), []);
   t.equal(cache.expire(30_000).length, 1);
-  t.equal(used(), 0);
+  t.equal(requestedMilliCpu(), 0);
 
   cache.assume(makePodInfo('x', withRequests('1')), 'a');
   cache.finishBinding(makePodInfo('x'), 0);
   cache.putPod(makePodInfo('x', { on: 'a', ...withRequests('1') }), 'a');
   t.strictSame(cache.expire(1e9), [], 'an observed pod does not expire');
   cache.forget(makePodInfo('x'));
-  t.equal(used(), 1_000, 'an observed pod is not forgotten');
+  t.equal(requestedMilliCpu(), 1_000, 'an observed pod is not forgotten');
   cache.removePod('default/x');
-  t.equal(used(), 0);
+  t.equal(requestedMilliCpu(), 0);
 });
 
 t.test('a binding that fails late does not affect a later pod of the same name', async (t) => {
@@ -70,14 +70,14 @@ t.test('a snapshot copies only nodes that changed', async (t) => {
   for (let index = 0; index < 100; index += 1) cache.putNode(node(`n${index}`));
   t.equal(snapshot.update(cache), 100);
   t.equal(snapshot.update(cache), 0);
-  const untouched = snapshot.node('n1');
+  const unchangedNode = snapshot.node('n1');
   cache.assume(makePodInfo('x', withRequests('1')), 'n0');
   cache.putNode(node('n2', { cpu: '8' }));
   t.equal(snapshot.node('n0')?.milliCpu, 0, 'the snapshot does not change during a cycle');
   t.equal(snapshot.update(cache), 2);
   t.equal(snapshot.node('n0')?.milliCpu, 1_000);
   t.equal(snapshot.node('n2')?.allocatable.milliCpu, 8_000);
-  t.equal(snapshot.node('n1'), untouched);
+  t.equal(snapshot.node('n1'), unchangedNode);
   cache.removeNode('n3');
   snapshot.update(cache);
   t.equal(snapshot.nodes.length, 99);
@@ -93,7 +93,7 @@ t.test('the order of nodes alternates between zones', async (t) => {
     ['b1', 'b'],
     ['c1', 'c'],
   ] as const)
-    cache.putNode(node(name, { labels: { [zone]: zoneName } }));
+    cache.putNode(node(name, { labels: { [zoneLabel]: zoneName } }));
   snapshot.update(cache);
   t.strictSame(
     snapshot.nodes.map(({ name }) => name),
@@ -103,7 +103,7 @@ t.test('the order of nodes alternates between zones', async (t) => {
 
 const podsByZoneQuery: DomainQuery = {
   key: 'k',
-  topologyKey: zone,
+  topologyKey: zoneLabel,
   includesNode: ({ unschedulable }) => !unschedulable,
   countPods: ({ pods }) => pods.length,
 };
@@ -112,7 +112,7 @@ t.test('counts by topology domain follow changes of nodes and pods', async (t) =
   const cache = new SchedulerCache();
   const snapshot = new Snapshot();
   const putNodeInZone = (name: string, zoneName: string, overrides = {}) =>
-    cache.putNode(node(name, { labels: { [zone]: zoneName }, ...overrides }));
+    cache.putNode(node(name, { labels: { [zoneLabel]: zoneName }, ...overrides }));
   const countPodsByZone = () => {
     snapshot.update(cache);
     return Object.fromEntries([...snapshot.countByDomain(podsByZoneQuery).values()].map(([value, { totalPods }]) => [value, totalPods]));
@@ -143,7 +143,7 @@ t.test('a snapshot caches the counts of the 256 most recently used queries', asy
 t.test('domain counts are recomputed correctly after the change log overflows', async (t) => {
   const cache = new SchedulerCache();
   const snapshot = new Snapshot();
-  cache.putNode(node('a', { labels: { [zone]: 'a' } }));
+  cache.putNode(node('a', { labels: { [zoneLabel]: 'a' } }));
   snapshot.update(cache);
   snapshot.countByDomain(podsByZoneQuery);
   for (let index = 0; index < 20_100; index += 1) {
@@ -165,9 +165,9 @@ t.test('DomainCounts finds the lowest pod count, optionally overriding one domai
     ['b', 'b', 1],
     ['c', 'c', 2],
   ] as const) {
-    cache.putNode(node(name, { labels: { [zone]: zoneName } }));
+    cache.putNode(node(name, { labels: { [zoneLabel]: zoneName } }));
     for (let index = 0; index < pods; index += 1) cache.putPod(makePodInfo(`${name}${index}`, { on: name }), name);
-    counts.take(name, cache.node(name));
+    counts.updateNode(name, cache.node(name));
   }
   t.equal(counts.minPods(), 1);
   t.equal(counts.minPods('b', 5), 2, 'another domain becomes the lowest');
@@ -184,18 +184,18 @@ t.test(
       affinity: {
         podAntiAffinity: {
           requiredDuringSchedulingIgnoredDuringExecution: [
-            { topologyKey: zone, labelSelector: { matchLabels: { app: 'x' } } },
+            { topologyKey: zoneLabel, labelSelector: { matchLabels: { app: 'x' } } },
           ],
         },
       },
     };
-    cache.putNode(node('a', { labels: { [zone]: 'a' } }));
+    cache.putNode(node('a', { labels: { [zoneLabel]: 'a' } }));
     for (const name of ['x', 'y']) cache.putPod(makePodInfo(name, { on: 'a', ...antiAffinity }), 'a');
     snapshot.update(cache);
     const antiAffinityDomains = () =>
-      [...snapshot.terms.byKind.requiredAnti.values()].map(({ domains }) => [...domains]);
+      [...snapshot.affinityTerms.byKind.requiredAnti.values()].map(({ domains }) => [...domains]);
     t.strictSame(antiAffinityDomains(), [[['a', 2]]]);
-    cache.putNode(node('a', { labels: { [zone]: 'b' } }));
+    cache.putNode(node('a', { labels: { [zoneLabel]: 'b' } }));
     snapshot.update(cache);
     t.strictSame(antiAffinityDomains(), [[['b', 2]]]);
     for (const name of ['x', 'y']) cache.removePod(`default/${name}`);

@@ -20,7 +20,7 @@ const selectBus = (bus: number) => ({
  * A ResourceSlice with one device per entry of `buses`. Each device is named by its index and has the entry
  * as its `bus` attribute.
  */
-function slice(buses: readonly number[], generation = 1, resourceSliceCount = 1): ResourceSlice {
+function makeSlice(buses: readonly number[], generation = 1, resourceSliceCount = 1): ResourceSlice {
   const devices = buses.map((int, index) => ({ name: String(index), attributes: { bus: { int } } }));
   return {
     ...baseObject('ResourceSlice'),
@@ -29,7 +29,7 @@ function slice(buses: readonly number[], generation = 1, resourceSliceCount = 1)
 }
 
 /** Returns the names of the allocated devices, joined by commas, or the reason why the search failed. */
-function search(devices: DeviceClaim, ...slices: ResourceSlice[]) {
+function searchDevices(devices: DeviceClaim, ...slices: ResourceSlice[]) {
   const requests = resolveDeviceRequests(
     [{ ...baseObject('ResourceClaim'), spec: { devices } }],
     listerOf([{ ...baseObject('DeviceClass'), spec: {} }]),
@@ -43,22 +43,22 @@ function search(devices: DeviceClaim, ...slices: ResourceSlice[]) {
 
 t.test('the search backtracks if a later request needs a device that is already chosen', async (t) => {
   const requests = [makeRequest('any'), makeRequest('special', selectBus(7))];
-  t.equal(search({ requests }, slice([7, 8])), '1,0');
+  t.equal(searchDevices({ requests }, makeSlice([7, 8])), '1,0');
   const constraints = [{ matchAttribute: 'd/bus' }];
-  t.equal(search({ requests, constraints }, slice([8, 7, 7])), '1,2');
-  t.equal(search({ requests, constraints }, slice([7, 8])), 'impossible');
+  t.equal(searchDevices({ requests, constraints }, makeSlice([8, 7, 7])), '1,2');
+  t.equal(searchDevices({ requests, constraints }, makeSlice([7, 8])), 'impossible');
 });
 
 t.test(
   'only the latest generation of a pool counts, and allocationMode All needs a complete pool',
   async (t) => {
     const requests = [makeRequest('all', { allocationMode: 'All' })];
-    t.equal(search({ requests }, slice([1, 1, 1]), slice([1, 1], 2)), '0,1');
-    t.throws(() => search({ requests }, slice([1], 2, 2)), /resource pool d\/a is currently being updated/);
+    t.equal(searchDevices({ requests }, makeSlice([1, 1, 1]), makeSlice([1, 1], 2)), '0,1');
+    t.throws(() => searchDevices({ requests }, makeSlice([1], 2, 2)), /resource pool d\/a is currently being updated/);
   },
 );
 
 t.test('a search with too many combinations is abandoned', async (t) => {
   const requests = [makeRequest('many', { count: 20 }), makeRequest('none', selectBus(7))];
-  t.equal(search({ requests }, slice(new Array(60).fill(1))), 'abandoned');
+  t.equal(searchDevices({ requests }, makeSlice(new Array(60).fill(1))), 'abandoned');
 });

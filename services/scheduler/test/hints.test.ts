@@ -11,11 +11,11 @@ import {
   node,
   type PodOptions,
   makePod,
-  termFor,
+  termForApp,
   withAntiAffinity,
   withRequests,
   withZoneSpread,
-  zone,
+  zoneLabel,
 } from './support.js';
 import { makePvc } from './volume-objects.js';
 
@@ -27,13 +27,13 @@ const podEvent = (kind: PodEventKind, before?: PodOptions, after?: PodOptions): 
   kind,
   pod: { before: before && makePod('x', before), after: after && makePod('x', after) },
 });
-const nodeAdded = (shape: NodeOptions) => nodeEvent('Node/Add', undefined, shape);
+const nodeAdded = (options: NodeOptions) => nodeEvent('Node/Add', undefined, options);
 const nodeLabelsChanged = (before: NodeOptions, after: NodeOptions) =>
   nodeEvent('Node/UpdateLabel', before, after);
 const taintsChanged = (before: NodeOptions, after: NodeOptions) =>
   nodeEvent('Node/UpdateTaint', before, after);
-const podAdded = (shape: PodOptions) => podEvent('AssignedPod/Add', undefined, shape);
-const podDeleted = (shape: PodOptions) => podEvent('AssignedPod/Delete', shape);
+const podAdded = (options: PodOptions) => podEvent('AssignedPod/Add', undefined, options);
+const podDeleted = (options: PodOptions) => podEvent('AssignedPod/Delete', options);
 const podLabelsChanged = (before: PodOptions, after: PodOptions) =>
   podEvent('AssignedPod/UpdateLabel', before, after);
 const podScaledDown = (after: PodOptions) =>
@@ -50,9 +50,9 @@ const pvcChanged = (name: string): ClusterEvent => ({
 });
 
 const webLabels = { labels: { app: 'web' } };
-const inEastZone = { labels: { [zone]: 'east' } };
+const inEastZone = { labels: { [zoneLabel]: 'east' } };
 const cordonedNode = { unschedulable: true };
-const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
+const taintedNode = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 const withHostPort = (hostPort: number) => ({
   containers: [makeContainer({}, { ports: [{ containerPort: 1, hostPort }] })],
 });
@@ -88,14 +88,14 @@ const cases: [
     'a schedulable node or a toleration',
     {},
     [nodeAdded({}), taintsChanged(cordonedNode, {}), tolerationAdded()],
-    [nodeAdded(cordonedNode), taintsChanged(taint, {}), taintsChanged(cordonedNode, cordonedNode), tolerationAdded('k')],
+    [nodeAdded(cordonedNode), taintsChanged(taintedNode, {}), taintsChanged(cordonedNode, cordonedNode), tolerationAdded('k')],
   ],
   [
     'TaintToleration',
     'a node without the taint',
     {},
-    [nodeAdded({}), taintsChanged(taint, {})],
-    [nodeAdded(taint), taintsChanged({}, {})],
+    [nodeAdded({}), taintsChanged(taintedNode, {})],
+    [nodeAdded(taintedNode), taintsChanged({}, {})],
   ],
   ['NodePorts', 'its port', withHostPort(80), [podDeleted(withHostPort(80))], [podDeleted(withHostPort(81))]],
   [
@@ -115,14 +115,14 @@ const cases: [
   [
     'InterPodAffinity',
     'a pod to be near',
-    withAffinity(termFor('web')),
+    withAffinity(termForApp('web')),
     [podAdded(webLabels), podLabelsChanged({}, webLabels), nodeLabelsChanged({}, inEastZone)],
     [podAdded({}), podLabelsChanged(webLabels, webLabels), nodeLabelsChanged({}, webLabels)],
   ],
   [
     'InterPodAffinity',
     'the end of a pod that it avoids',
-    withAntiAffinity(termFor('web'), termFor('db')),
+    withAntiAffinity(termForApp('web'), termForApp('db')),
     [podDeleted(webLabels), podLabelsChanged(webLabels, {})],
     [podAdded(webLabels), podDeleted({}), podLabelsChanged(webLabels, webLabels), nodeLabelsChanged({}, webLabels)],
   ],
@@ -130,10 +130,10 @@ const cases: [
     'InterPodAffinity',
     'the end of a pod that avoids it',
     webLabels,
-    [podDeleted(withAntiAffinity(termFor('web'))), nodeLabelsChanged({}, inEastZone)],
+    [podDeleted(withAntiAffinity(termForApp('web'))), nodeLabelsChanged({}, inEastZone)],
     [
-      podDeleted(withAntiAffinity(termFor('db'))),
-      podLabelsChanged(withAntiAffinity(termFor('web')), withAntiAffinity(termFor('web'))),
+      podDeleted(withAntiAffinity(termForApp('db'))),
+      podLabelsChanged(withAntiAffinity(termForApp('web')), withAntiAffinity(termForApp('web'))),
     ],
   ],
   [
@@ -182,13 +182,13 @@ const cases: [
     'the devices of a failed binding',
     {},
     [podDeleted({ resourceClaims: [] })],
-    [podDeleted({}), podDeleted({ resourceClaims: [], started: '2026-01-01T00:00:00Z' })],
+    [podDeleted({}), podDeleted({ resourceClaims: [], startTime: '2026-01-01T00:00:00Z' })],
   ],
 ];
 
-for (const [plugin, waitsFor, shape, requeueingEvents, useless] of cases)
+for (const [plugin, waitsFor, options, requeueingEvents, ignoredEvents] of cases)
   t.test(`${plugin}: a pod waits for ${waitsFor}`, async (t) => {
     const table = new HintTable(createCluster({ nodes: [] }).profile);
-    const requeues = (event: ClusterEvent) => table.shouldRequeue(plugin, createPodInfo(makePod('p', shape)), event);
-    t.strictSame([...requeueingEvents, ...useless].filter(requeues), requeueingEvents);
+    const requeues = (event: ClusterEvent) => table.shouldRequeue(plugin, createPodInfo(makePod('p', options)), event);
+    t.strictSame([...requeueingEvents, ...ignoredEvents].filter(requeues), requeueingEvents);
   });

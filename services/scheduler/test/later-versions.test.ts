@@ -5,7 +5,7 @@ import t from 'tap';
 import { podRequests } from '../src/framework/amounts.js';
 import { nodeEvents } from '../src/queue/cluster-event.js';
 import { createCluster, listerOf, node, outcomeOf, makePod } from './support.js';
-import { makePvc, metadataFor, pinnedToNode, storageClasses, volume } from './volume-objects.js';
+import { makePvc, metadataFor, pinnedToNode, storageClasses, makePv } from './volume-objects.js';
 
 const nodes = [node('a'), node('b')];
 const baseObject = (name: string) => ({ apiVersion: 'v1', kind: 'Any', metadata: { name } });
@@ -15,11 +15,11 @@ t.test('a pod with a RestartAllContainers rule needs a node that declares the fe
   const incomingPod = makePod('p', {
     containers: [{ name: 'main', restartPolicyRules: [{ action: 'RestartAllContainers' }] }],
   });
-  const upgraded = node('b');
-  Object.assign(upgraded.status ?? {}, declaredFeaturesOf({ kubernetesVersion: newestVersion }));
+  const upgradedNode = node('b');
+  Object.assign(upgradedNode.status ?? {}, declaredFeaturesOf({ kubernetesVersion: newestVersion }));
   t.match(outcomeOf(createCluster({ nodes }).schedule(incomingPod)), "2 node(s) didn't match Pod's required features");
-  t.equal(outcomeOf(createCluster({ nodes: [node('a'), upgraded] }).schedule(incomingPod)), 'b');
-  t.has(nodeEvents(node('b'), upgraded), [{ kind: 'Node/UpdateDeclaredFeatures' }]);
+  t.equal(outcomeOf(createCluster({ nodes: [node('a'), upgradedNode] }).schedule(incomingPod)), 'b');
+  t.has(nodeEvents(node('b'), upgradedNode), [{ kind: 'Node/UpdateDeclaredFeatures' }]);
 });
 
 t.test('a tainted device is allocated only to a request that tolerates the taint', async (t) => {
@@ -51,8 +51,8 @@ t.test('a tainted device is allocated only to a request that tolerates the taint
 
 t.test('the node with the most storage is preferred, from 1.37 on', async (t) => {
   const volumes = listerOf([
-    volume('small', pinnedToNode('a')),
-    volume('large', { capacity: { storage: '9Gi' }, ...pinnedToNode('b') }),
+    makePv('small', pinnedToNode('a')),
+    makePv('large', { capacity: { storage: '9Gi' }, ...pinnedToNode('b') }),
   ]);
   const listers = { claims: listerOf([makePvc('data')]), volumes, storageClasses };
   t.equal(outcomeOf(createCluster({ nodes, listers }).schedule(podWithPvc)), 'a');
@@ -73,10 +73,10 @@ t.test('preventPodSchedulingIfMissing filters out nodes without the CSI driver',
 t.test(
   'a pod that is scaled down keeps its pod-level requests until the kubelet has resized it',
   async (t) => {
-    const shrinking = {
+    const shrinkingPod = {
       ...makePod('p', { resources: { requests: { cpu: '1' } } }),
       status: { resources: { requests: { cpu: '2' } } },
     };
-    t.equal(podRequests(shrinking, { withDefaults: false }).milliCpu, 2_000);
+    t.equal(podRequests(shrinkingPod, { withDefaults: false }).milliCpu, 2_000);
   },
 );

@@ -11,15 +11,15 @@ interface FilterCase {
   readonly incomingPod: Pod;
   readonly nodes: readonly Node[];
   /** Pods that are already bound. */
-  readonly there?: readonly Pod[];
+  readonly boundPods?: readonly Pod[];
   /** The expected node name or failure message. */
-  readonly want: string;
+  readonly expected: string;
   readonly config?: string;
 }
 
 const noNodesMessage = (nodes: number, reasons: string) => `0/${nodes} nodes are available: ${reasons}.`;
-const tainted = (effect: string, value = 'v') => node('a', { taints: [{ key: 'k', value, effect }] });
-const tolerating = (...tolerations: Toleration[]) => makePod('p', { tolerations });
+const taintedNode = (effect: string, value = 'v') => node('a', { taints: [{ key: 'k', value, effect }] });
+const podWithTolerations = (...tolerations: Toleration[]) => makePod('p', { tolerations });
 const podWithAffinity = (
   key: string,
   operator: string,
@@ -48,8 +48,8 @@ const podWithHostPort = (
 };
 const affinityMismatchMessage = noNodesMessage(1, "1 node(s) didn't match Pod's node affinity/selector");
 const portConflictMessage = noNodesMessage(1, "1 node(s) didn't have free ports for the requested pod ports");
-const untoleratedTaint = noNodesMessage(1, '1 node(s) had untolerated taint(s)');
-const ssd = node('a', { labels: { disk: 'ssd', size: '5' } });
+const untoleratedTaintMessage = noNodesMessage(1, '1 node(s) had untolerated taint(s)');
+const ssdNode = node('a', { labels: { disk: 'ssd', size: '5' } });
 const withGpus = (amount: string) => ({ containers: [makeContainer({ 'example.com/gpu': amount })] });
 const fitConfig = (args: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
@@ -57,90 +57,90 @@ kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: ${args} }] }]`;
 
 const resourceCases: readonly FilterCase[] = [
-  { title: 'exactly enough cpu', incomingPod: makePod('p', withRequests('4')), nodes: [node('a')], want: 'a' },
+  { title: 'exactly enough cpu', incomingPod: makePod('p', withRequests('4')), nodes: [node('a')], expected: 'a' },
   {
     title: 'one millicore too much',
     incomingPod: makePod('p', withRequests('4001m')),
     nodes: [node('a')],
-    want: noNodesMessage(1, '1 Insufficient cpu'),
+    expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'memory',
     incomingPod: makePod('p', withRequests('1', '9Gi')),
     nodes: [node('a')],
-    want: noNodesMessage(1, '1 Insufficient memory'),
+    expected: noNodesMessage(1, '1 Insufficient memory'),
   },
   {
     title: 'both missing resources are reported',
     incomingPod: makePod('p', withRequests('5', '9Gi')),
     nodes: [node('a'), node('b')],
-    want: noNodesMessage(2, '2 Insufficient cpu, 2 Insufficient memory'),
+    expected: noNodesMessage(2, '2 Insufficient cpu, 2 Insufficient memory'),
   },
   {
     title: 'the requests of bound pods count',
     incomingPod: makePod('p', withRequests('2')),
     nodes: [node('a')],
-    there: [makePod('x', { on: 'a', ...withRequests('2500m') })],
-    want: noNodesMessage(1, '1 Insufficient cpu'),
+    boundPods: [makePod('x', { on: 'a', ...withRequests('2500m') })],
+    expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a pod that asks for nothing fits a full node',
     incomingPod: makePod('p'),
     nodes: [node('a')],
-    there: [makePod('x', { on: 'a', ...withRequests('4') })],
-    want: 'a',
+    boundPods: [makePod('x', { on: 'a', ...withRequests('4') })],
+    expected: 'a',
   },
   {
     title: 'one pod too many',
     incomingPod: makePod('p'),
     nodes: [node('a', { pods: '1' })],
-    there: [makePod('x', { on: 'a' })],
-    want: noNodesMessage(1, '1 Too many pods'),
+    boundPods: [makePod('x', { on: 'a' })],
+    expected: noNodesMessage(1, '1 Too many pods'),
   },
   {
     title: 'too many pods and too little cpu',
     incomingPod: makePod('p', withRequests('5')),
     nodes: [node('a', { pods: '0' })],
-    want: noNodesMessage(1, '1 Insufficient cpu, 1 Too many pods'),
+    expected: noNodesMessage(1, '1 Insufficient cpu, 1 Too many pods'),
   },
   {
     title: 'an extended resource that no node has',
     incomingPod: makePod('p', withGpus('1')),
     nodes: [node('a')],
-    want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
+    expected: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
     title: 'an extended resource',
     incomingPod: makePod('p', withGpus('2')),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '1' } }), node('b', { extraResources: { 'example.com/gpu': '2' } })],
-    want: 'b',
+    expected: 'b',
   },
   {
     title: 'an extended resource that is taken',
     incomingPod: makePod('p', withGpus('1')),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '1' } })],
-    there: [makePod('x', { on: 'a', ...withGpus('1') })],
-    want: noNodesMessage(1, '1 Insufficient example.com/gpu'),
+    boundPods: [makePod('x', { on: 'a', ...withGpus('1') })],
+    expected: noNodesMessage(1, '1 Insufficient example.com/gpu'),
   },
   {
     title: 'an ignored extended resource',
     incomingPod: makePod('p', withGpus('1')),
     nodes: [node('a')],
-    want: 'a',
+    expected: 'a',
     config: fitConfig('{ ignoredResources: [example.com/gpu] }'),
   },
   {
     title: 'an ignored group of resources',
     incomingPod: makePod('p', withGpus('1')),
     nodes: [node('a')],
-    want: 'a',
+    expected: 'a',
     config: fitConfig('{ ignoredResourceGroups: [example.com] }'),
   },
   {
     title: 'ephemeral storage',
     incomingPod: makePod('p', { containers: [makeContainer({ 'ephemeral-storage': '2Gi' })] }),
     nodes: [node('a', { extraResources: { 'ephemeral-storage': '1Gi' } })],
-    want: noNodesMessage(1, '1 Insufficient ephemeral-storage'),
+    expected: noNodesMessage(1, '1 Insufficient ephemeral-storage'),
   },
   {
     title: 'the largest init container, not their sum',
@@ -149,13 +149,13 @@ const resourceCases: readonly FilterCase[] = [
       initContainers: [makeContainer({ cpu: '3' }), makeContainer({ cpu: '3' })],
     }),
     nodes: [node('a')],
-    want: 'a',
+    expected: 'a',
   },
   {
     title: 'an init container larger than the node',
     incomingPod: makePod('p', { ...withRequests('1'), initContainers: [makeContainer({ cpu: '5' })] }),
     nodes: [node('a')],
-    want: noNodesMessage(1, '1 Insufficient cpu'),
+    expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a sidecar runs beside the containers',
@@ -164,7 +164,7 @@ const resourceCases: readonly FilterCase[] = [
       initContainers: [makeContainer({ cpu: '2' }, { restartPolicy: 'Always' })],
     }),
     nodes: [node('a')],
-    want: noNodesMessage(1, '1 Insufficient cpu'),
+    expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'a sidecar runs beside later init containers',
@@ -173,19 +173,19 @@ const resourceCases: readonly FilterCase[] = [
       initContainers: [makeContainer({ cpu: '2' }, { restartPolicy: 'Always' }), makeContainer({ cpu: '3' })],
     }),
     nodes: [node('a')],
-    want: noNodesMessage(1, '1 Insufficient cpu'),
+    expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'overhead comes on top',
     incomingPod: makePod('p', { ...withRequests('4'), overhead: { cpu: '1m' } }),
     nodes: [node('a')],
-    want: noNodesMessage(1, '1 Insufficient cpu'),
+    expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
     title: 'requests of the whole pod replace the sum',
     incomingPod: makePod('p', { ...withRequests('5'), resources: { requests: { cpu: '2' } } }),
     nodes: [node('a')],
-    want: 'a',
+    expected: 'a',
   },
 ];
 
@@ -194,86 +194,86 @@ const placementCases: readonly FilterCase[] = [
     title: 'a cordoned node',
     incomingPod: makePod('p'),
     nodes: [node('a', { unschedulable: true })],
-    want: noNodesMessage(1, '1 node(s) were unschedulable'),
+    expected: noNodesMessage(1, '1 node(s) were unschedulable'),
   },
   {
     title: 'a cordoned node for a pod that tolerates it',
-    incomingPod: tolerating({ key: 'node.kubernetes.io/unschedulable', operator: 'Exists' }),
+    incomingPod: podWithTolerations({ key: 'node.kubernetes.io/unschedulable', operator: 'Exists' }),
     nodes: [node('a', { unschedulable: true })],
-    want: 'a',
+    expected: 'a',
   },
   {
     title: 'a cordoned node for a pod that tolerates everything',
-    incomingPod: tolerating({ operator: 'Exists' }),
+    incomingPod: podWithTolerations({ operator: 'Exists' }),
     nodes: [node('a', { unschedulable: true })],
-    want: 'a',
+    expected: 'a',
   },
-  { title: 'the requested node', incomingPod: makePod('p', { on: 'b' }), nodes: [node('a'), node('b')], want: 'b' },
+  { title: 'the requested node', incomingPod: makePod('p', { on: 'b' }), nodes: [node('a'), node('b')], expected: 'b' },
   {
     title: 'a requested node that is not there',
     incomingPod: makePod('p', { on: 'x' }),
     nodes: [node('a')],
-    want: noNodesMessage(1, "1 node(s) didn't match the requested node name"),
+    expected: noNodesMessage(1, "1 node(s) didn't match the requested node name"),
   },
-  { title: 'NoSchedule', incomingPod: makePod('p'), nodes: [tainted('NoSchedule')], want: untoleratedTaint },
-  { title: 'NoExecute', incomingPod: makePod('p'), nodes: [tainted('NoExecute')], want: untoleratedTaint },
+  { title: 'NoSchedule', incomingPod: makePod('p'), nodes: [taintedNode('NoSchedule')], expected: untoleratedTaintMessage },
+  { title: 'NoExecute', incomingPod: makePod('p'), nodes: [taintedNode('NoExecute')], expected: untoleratedTaintMessage },
   {
     title: 'PreferNoSchedule rejects no pod',
     incomingPod: makePod('p'),
-    nodes: [tainted('PreferNoSchedule')],
-    want: 'a',
+    nodes: [taintedNode('PreferNoSchedule')],
+    expected: 'a',
   },
   {
     title: 'a taint without a value',
     incomingPod: makePod('p'),
-    nodes: [tainted('NoSchedule', '')],
-    want: noNodesMessage(1, '1 node(s) had untolerated taint(s)'),
+    nodes: [taintedNode('NoSchedule', '')],
+    expected: noNodesMessage(1, '1 node(s) had untolerated taint(s)'),
   },
   {
     title: 'tolerated by Exists',
-    incomingPod: tolerating({ key: 'k', operator: 'Exists' }),
-    nodes: [tainted('NoSchedule')],
-    want: 'a',
+    incomingPod: podWithTolerations({ key: 'k', operator: 'Exists' }),
+    nodes: [taintedNode('NoSchedule')],
+    expected: 'a',
   },
   {
     title: 'tolerated by Equal',
-    incomingPod: tolerating({ key: 'k', operator: 'Equal', value: 'v' }),
-    nodes: [tainted('NoSchedule')],
-    want: 'a',
+    incomingPod: podWithTolerations({ key: 'k', operator: 'Equal', value: 'v' }),
+    nodes: [taintedNode('NoSchedule')],
+    expected: 'a',
   },
   {
     title: 'the default operator is Equal',
-    incomingPod: tolerating({ key: 'k', value: 'v' }),
-    nodes: [tainted('NoSchedule')],
-    want: 'a',
+    incomingPod: podWithTolerations({ key: 'k', value: 'v' }),
+    nodes: [taintedNode('NoSchedule')],
+    expected: 'a',
   },
   {
     title: 'another value',
-    incomingPod: tolerating({ key: 'k', operator: 'Equal', value: 'w' }),
-    nodes: [tainted('NoSchedule')],
-    want: untoleratedTaint,
+    incomingPod: podWithTolerations({ key: 'k', operator: 'Equal', value: 'w' }),
+    nodes: [taintedNode('NoSchedule')],
+    expected: untoleratedTaintMessage,
   },
   {
     title: 'another effect',
-    incomingPod: tolerating({ key: 'k', operator: 'Exists', effect: 'NoExecute' }),
-    nodes: [tainted('NoSchedule')],
-    want: untoleratedTaint,
+    incomingPod: podWithTolerations({ key: 'k', operator: 'Exists', effect: 'NoExecute' }),
+    nodes: [taintedNode('NoSchedule')],
+    expected: untoleratedTaintMessage,
   },
   {
     title: 'an empty key with Exists tolerates all',
-    incomingPod: tolerating({ operator: 'Exists' }),
-    nodes: [tainted('NoExecute')],
-    want: 'a',
+    incomingPod: podWithTolerations({ operator: 'Exists' }),
+    nodes: [taintedNode('NoExecute')],
+    expected: 'a',
   },
   {
     title: 'an empty key with Equal tolerates nothing',
-    incomingPod: tolerating({ operator: 'Equal', value: 'v' }),
-    nodes: [tainted('NoSchedule')],
-    want: untoleratedTaint,
+    incomingPod: podWithTolerations({ operator: 'Equal', value: 'v' }),
+    nodes: [taintedNode('NoSchedule')],
+    expected: untoleratedTaintMessage,
   },
   {
     title: 'one untolerated taint is enough',
-    incomingPod: tolerating({ key: 'k', operator: 'Exists' }),
+    incomingPod: podWithTolerations({ key: 'k', operator: 'Exists' }),
     nodes: [
       node('a', {
         taints: [
@@ -282,66 +282,66 @@ const placementCases: readonly FilterCase[] = [
         ],
       }),
     ],
-    want: noNodesMessage(1, '1 node(s) had untolerated taint(s)'),
+    expected: noNodesMessage(1, '1 node(s) had untolerated taint(s)'),
   },
   {
     title: 'nodeSelector',
     incomingPod: makePod('p', { nodeSelector: { disk: 'ssd' } }),
-    nodes: [node('b'), ssd],
-    want: 'a',
+    nodes: [node('b'), ssdNode],
+    expected: 'a',
   },
   {
     title: 'nodeSelector that nothing matches',
     incomingPod: makePod('p', { nodeSelector: { disk: 'hdd' } }),
-    nodes: [ssd],
-    want: affinityMismatchMessage,
+    nodes: [ssdNode],
+    expected: affinityMismatchMessage,
   },
   {
     title: 'every label of nodeSelector counts',
     incomingPod: makePod('p', { nodeSelector: { disk: 'ssd', x: 'y' } }),
-    nodes: [ssd],
-    want: affinityMismatchMessage,
+    nodes: [ssdNode],
+    expected: affinityMismatchMessage,
   },
-  { title: 'In', incomingPod: podWithAffinity('disk', 'In', ['hdd', 'ssd']), nodes: [ssd], want: 'a' },
-  { title: 'NotIn', incomingPod: podWithAffinity('disk', 'NotIn', ['ssd']), nodes: [ssd], want: affinityMismatchMessage },
+  { title: 'In', incomingPod: podWithAffinity('disk', 'In', ['hdd', 'ssd']), nodes: [ssdNode], expected: 'a' },
+  { title: 'NotIn', incomingPod: podWithAffinity('disk', 'NotIn', ['ssd']), nodes: [ssdNode], expected: affinityMismatchMessage },
   {
     title: 'NotIn of an absent label',
     incomingPod: podWithAffinity('x', 'NotIn', ['ssd']),
-    nodes: [ssd],
-    want: 'a',
+    nodes: [ssdNode],
+    expected: 'a',
   },
-  { title: 'Exists', incomingPod: podWithAffinity('disk', 'Exists'), nodes: [ssd], want: 'a' },
+  { title: 'Exists', incomingPod: podWithAffinity('disk', 'Exists'), nodes: [ssdNode], expected: 'a' },
   {
     title: 'DoesNotExist',
     incomingPod: podWithAffinity('disk', 'DoesNotExist'),
-    nodes: [ssd],
-    want: affinityMismatchMessage,
+    nodes: [ssdNode],
+    expected: affinityMismatchMessage,
   },
-  { title: 'Gt', incomingPod: podWithAffinity('size', 'Gt', ['4']), nodes: [ssd], want: 'a' },
+  { title: 'Gt', incomingPod: podWithAffinity('size', 'Gt', ['4']), nodes: [ssdNode], expected: 'a' },
   {
     title: 'Gt of an equal number',
     incomingPod: podWithAffinity('size', 'Gt', ['5']),
-    nodes: [ssd],
-    want: affinityMismatchMessage,
+    nodes: [ssdNode],
+    expected: affinityMismatchMessage,
   },
-  { title: 'Lt', incomingPod: podWithAffinity('size', 'Lt', ['6']), nodes: [ssd], want: 'a' },
+  { title: 'Lt', incomingPod: podWithAffinity('size', 'Lt', ['6']), nodes: [ssdNode], expected: 'a' },
   {
     title: 'Lt of a value that is not a number',
     incomingPod: podWithAffinity('disk', 'Lt', ['6']),
-    nodes: [ssd],
-    want: affinityMismatchMessage,
+    nodes: [ssdNode],
+    expected: affinityMismatchMessage,
   },
   {
     title: 'matchFields by name',
     incomingPod: podWithAffinity('metadata.name', 'In', ['b'], 'matchFields'),
     nodes: [node('a'), node('b')],
-    want: 'b',
+    expected: 'b',
   },
   {
     title: 'matchFields of a node that is not there',
     incomingPod: podWithAffinity('metadata.name', 'In', ['x'], 'matchFields'),
     nodes: [node('a'), node('b')],
-    want: noNodesMessage(2, "2 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
+    expected: noNodesMessage(2, "2 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
   },
   {
     title: 'matchFields of a node that is full: others are not looked at',
@@ -350,7 +350,7 @@ const placementCases: readonly FilterCase[] = [
       spec: { ...podWithAffinity('metadata.name', 'In', ['a'], 'matchFields').spec, ...withRequests('5') },
     },
     nodes: [node('a'), node('b')],
-    want: noNodesMessage(2, "1 Insufficient cpu, 1 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
+    expected: noNodesMessage(2, "1 Insufficient cpu, 1 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
   },
   {
     title: 'an empty term matches nothing',
@@ -359,8 +359,8 @@ const placementCases: readonly FilterCase[] = [
         nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{}] } },
       },
     }),
-    nodes: [ssd],
-    want: affinityMismatchMessage,
+    nodes: [ssdNode],
+    expected: affinityMismatchMessage,
   },
   {
     title: 'terms are alternatives',
@@ -376,8 +376,8 @@ const placementCases: readonly FilterCase[] = [
         },
       },
     }),
-    nodes: [ssd],
-    want: 'a',
+    nodes: [ssdNode],
+    expected: 'a',
   },
   {
     title: 'in a term everything must hold',
@@ -397,8 +397,8 @@ const placementCases: readonly FilterCase[] = [
         },
       },
     }),
-    nodes: [ssd],
-    want: affinityMismatchMessage,
+    nodes: [ssdNode],
+    expected: affinityMismatchMessage,
   },
   {
     title: 'nodeSelector and affinity must both hold',
@@ -406,14 +406,14 @@ const placementCases: readonly FilterCase[] = [
       nodeSelector: { x: 'y' },
       affinity: podWithAffinity('disk', 'Exists').spec?.affinity ?? {},
     }),
-    nodes: [ssd],
-    want: affinityMismatchMessage,
+    nodes: [ssdNode],
+    expected: affinityMismatchMessage,
   },
   {
     title: "the profile's added affinity",
     incomingPod: makePod('p'),
     nodes: [node('b')],
-    want: noNodesMessage(1, "1 node(s) didn't match scheduler-enforced node affinity"),
+    expected: noNodesMessage(1, "1 node(s) didn't match scheduler-enforced node affinity"),
     config: `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
@@ -429,49 +429,49 @@ profiles:
     title: 'a free host port',
     incomingPod: podWithHostPort('p', 80),
     nodes: [node('a')],
-    there: [podWithHostPort('x', 81, { on: 'a' })],
-    want: 'a',
+    boundPods: [podWithHostPort('x', 81, { on: 'a' })],
+    expected: 'a',
   },
   {
     title: 'a taken host port',
     incomingPod: podWithHostPort('p', 80),
     nodes: [node('a')],
-    there: [podWithHostPort('x', 80, { on: 'a' })],
-    want: portConflictMessage,
+    boundPods: [podWithHostPort('x', 80, { on: 'a' })],
+    expected: portConflictMessage,
   },
   {
     title: 'another protocol',
     incomingPod: podWithHostPort('p', 80),
     nodes: [node('a')],
-    there: [podWithHostPort('x', 80, { on: 'a', protocol: 'UDP' })],
-    want: 'a',
+    boundPods: [podWithHostPort('x', 80, { on: 'a', protocol: 'UDP' })],
+    expected: 'a',
   },
   {
     title: 'another address',
     incomingPod: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
     nodes: [node('a')],
-    there: [podWithHostPort('x', 80, { on: 'a', hostIP: '127.0.0.2' })],
-    want: 'a',
+    boundPods: [podWithHostPort('x', 80, { on: 'a', hostIP: '127.0.0.2' })],
+    expected: 'a',
   },
   {
     title: '0.0.0.0 conflicts with every address',
     incomingPod: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
     nodes: [node('a')],
-    there: [podWithHostPort('x', 80, { on: 'a', hostIP: '0.0.0.0' })],
-    want: portConflictMessage,
+    boundPods: [podWithHostPort('x', 80, { on: 'a', hostIP: '0.0.0.0' })],
+    expected: portConflictMessage,
   },
 ];
 
 const messageCases: readonly FilterCase[] = [
-  { title: 'no nodes', incomingPod: makePod('p'), nodes: [], want: 'no nodes available to schedule pods' },
+  { title: 'no nodes', incomingPod: makePod('p'), nodes: [], expected: 'no nodes available to schedule pods' },
   {
     title: 'reasons are sorted as text',
     incomingPod: makePod('p', withRequests('5')),
-    nodes: [node('a'), node('b', { unschedulable: true }), tainted('NoSchedule')].map((candidate, index) => ({
+    nodes: [node('a'), node('b', { unschedulable: true }), taintedNode('NoSchedule')].map((candidate, index) => ({
       ...candidate,
       metadata: { ...candidate.metadata, name: `n${index}` },
     })),
-    want: noNodesMessage(
+    expected: noNodesMessage(
       3,
       '1 Insufficient cpu, 1 node(s) had untolerated taint(s), 1 node(s) were unschedulable',
     ),
@@ -484,17 +484,17 @@ const messageCases: readonly FilterCase[] = [
       node('x', { unschedulable: true }),
       node('y', { unschedulable: true }),
     ],
-    want: noNodesMessage(12, '10 Insufficient cpu, 2 node(s) were unschedulable'),
+    expected: noNodesMessage(12, '10 Insufficient cpu, 2 node(s) were unschedulable'),
   },
 ];
 
-for (const { title, incomingPod, nodes, there, want, config } of [...resourceCases, ...placementCases, ...messageCases]) {
+for (const { title, incomingPod, nodes, boundPods, expected, config } of [...resourceCases, ...placementCases, ...messageCases]) {
   t.test(title, async (t) => {
-    const shape = {
+    const options = {
       nodes,
-      ...(there === undefined ? {} : { pods: there }),
+      ...(boundPods === undefined ? {} : { pods: boundPods }),
       ...(config === undefined ? {} : { config }),
     };
-    t.equal(outcomeOf(createCluster(shape).schedule(incomingPod)), want);
+    t.equal(outcomeOf(createCluster(options).schedule(incomingPod)), expected);
   });
 }

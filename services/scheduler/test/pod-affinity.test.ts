@@ -3,15 +3,15 @@
 
 import type { Namespace, Pod, PodAffinityTerm } from '@kubelab/api';
 import t from 'tap';
-import { type ClusterOptions, createCluster, listerOf, node, outcomeOf, makePod, scoresOf, zone } from './support.js';
+import { type ClusterOptions, createCluster, listerOf, node, outcomeOf, makePod, scoresOf, zoneLabel } from './support.js';
 
 const nodes = [
-  node('a1', { labels: { [zone]: 'a' } }),
-  node('a2', { labels: { [zone]: 'a' } }),
-  node('b1', { labels: { [zone]: 'b' } }),
+  node('a1', { labels: { [zoneLabel]: 'a' } }),
+  node('a2', { labels: { [zoneLabel]: 'a' } }),
+  node('b1', { labels: { [zoneLabel]: 'b' } }),
 ];
-const term = (app: string, overrides: Partial<PodAffinityTerm> = {}): PodAffinityTerm => ({
-  topologyKey: zone,
+const termForApp = (app: string, overrides: Partial<PodAffinityTerm> = {}): PodAffinityTerm => ({
+  topologyKey: zoneLabel,
   labelSelector: { matchLabels: { app } },
   ...overrides,
 });
@@ -37,164 +37,164 @@ const namespaces = listerOf<Namespace>(
 const filterCases: readonly (Partial<ClusterOptions> & {
   title: string;
   incomingPod: Pod;
-  want: string | readonly string[];
+  expected: string | readonly string[];
 })[] = [
   {
     title: 'affinity: into the zone of the pod',
-    incomingPod: makePod('p', withAffinity(term('db'))),
+    incomingPod: makePod('p', withAffinity(termForApp('db'))),
     pods: [dbPodOn('b1')],
-    want: 'b1',
+    expected: 'b1',
   },
-  { title: 'affinity: no pod matches', incomingPod: makePod('p', withAffinity(term('db'))), want: affinityMismatch },
+  { title: 'affinity: no pod matches', incomingPod: makePod('p', withAffinity(termForApp('db'))), expected: affinityMismatch },
   {
     title: 'affinity: the first pod of a group with affinity to itself',
-    incomingPod: makePod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
-    want: 'a1',
+    incomingPod: makePod('p', { labels: { app: 'db' }, ...withAffinity(termForApp('db')) }),
+    expected: 'a1',
   },
   {
     title: 'affinity: the second of a group follows the first',
-    incomingPod: makePod('p', { labels: { app: 'db' }, ...withAffinity(term('db')) }),
+    incomingPod: makePod('p', { labels: { app: 'db' }, ...withAffinity(termForApp('db')) }),
     pods: [dbPodOn('b1')],
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'affinity: another namespace does not count',
-    incomingPod: makePod('p', withAffinity(term('db'))),
+    incomingPod: makePod('p', withAffinity(termForApp('db'))),
     pods: [dbPodOn('b1', { namespace: 'prod' })],
-    want: affinityMismatch,
+    expected: affinityMismatch,
   },
   {
     title: 'affinity: a named namespace counts',
-    incomingPod: makePod('p', withAffinity(term('db', { namespaces: ['prod'] }))),
+    incomingPod: makePod('p', withAffinity(termForApp('db', { namespaces: ['prod'] }))),
     pods: [dbPodOn('b1', { namespace: 'prod' })],
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'affinity: namespaces by their labels',
-    incomingPod: makePod('p', withAffinity(term('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
+    incomingPod: makePod('p', withAffinity(termForApp('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
     pods: [dbPodOn('b1', { namespace: 'prod' }), dbPodOn('a1', { namespace: 'dev' })],
     listers: { namespaces },
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'affinity: an empty namespaceSelector means all',
-    incomingPod: makePod('p', withAffinity(term('db', { namespaceSelector: {} }))),
+    incomingPod: makePod('p', withAffinity(termForApp('db', { namespaceSelector: {} }))),
     pods: [dbPodOn('b1', { namespace: 'dev' })],
     listers: { namespaces },
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'affinity: a node without the label',
-    incomingPod: makePod('p', withAffinity(term('db', { topologyKey: 'rack' }))),
+    incomingPod: makePod('p', withAffinity(termForApp('db', { topologyKey: 'rack' }))),
     pods: [dbPodOn('b1')],
-    want: affinityMismatch,
+    expected: affinityMismatch,
   },
   {
     title: 'affinity: one pod must match all terms',
     incomingPod: makePod(
       'p',
-      withAffinity(term('db'), { ...term('x'), labelSelector: { matchLabels: { tier: 'back' } } }),
+      withAffinity(termForApp('db'), { ...termForApp('x'), labelSelector: { matchLabels: { tier: 'back' } } }),
     ),
     pods: [dbPodOn('b1'), makePod('y', { on: 'a1', labels: { app: 'db', tier: 'back' } })],
-    want: 'a2',
+    expected: 'a2',
   },
   {
     title: "affinity: matchLabelKeys requires the pod's own value",
     incomingPod: makePod('p', {
       labels: { version: '2' },
-      ...withAffinity(term('db', { matchLabelKeys: ['version'] })),
+      ...withAffinity(termForApp('db', { matchLabelKeys: ['version'] })),
     }),
     pods: [
       dbPodOn('a1', { labels: { app: 'db', version: '1' } }),
       makePod('new', { on: 'b1', labels: { app: 'db', version: '2' } }),
     ],
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'affinity: mismatchLabelKeys demands another value',
     incomingPod: makePod('p', {
       labels: { tenant: 'x' },
-      ...withAffinity(term('db', { mismatchLabelKeys: ['tenant'] })),
+      ...withAffinity(termForApp('db', { mismatchLabelKeys: ['tenant'] })),
     }),
     pods: [
       dbPodOn('a1', { labels: { app: 'db', tenant: 'x' } }),
       makePod('new', { on: 'b1', labels: { app: 'db', tenant: 'y' } }),
     ],
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'anti-affinity: out of the zone',
-    incomingPod: makePod('p', withAntiAffinity(term('db'))),
+    incomingPod: makePod('p', withAntiAffinity(termForApp('db'))),
     pods: [dbPodOn('a1')],
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'anti-affinity: by host',
-    incomingPod: makePod('p', withAntiAffinity(term('db', perHost))),
+    incomingPod: makePod('p', withAntiAffinity(termForApp('db', perHost))),
     pods: [dbPodOn('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
-    want: 'a2',
+    expected: 'a2',
   },
   {
     title: 'anti-affinity: nowhere left',
-    incomingPod: makePod('p', withAntiAffinity(term('db'))),
+    incomingPod: makePod('p', withAntiAffinity(termForApp('db'))),
     pods: [dbPodOn('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
-    want: noNodesMessage("node(s) didn't match pod anti-affinity rules"),
+    expected: noNodesMessage("node(s) didn't match pod anti-affinity rules"),
   },
   {
     title: 'anti-affinity: a node without the label is fine',
-    incomingPod: makePod('p', withAntiAffinity(term('db', { topologyKey: 'rack' }))),
+    incomingPod: makePod('p', withAntiAffinity(termForApp('db', { topologyKey: 'rack' }))),
     pods: [dbPodOn('a1')],
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'anti-affinity: each term applies separately',
-    incomingPod: makePod('p', withAntiAffinity(term('db', perHost), term('x', perHost))),
+    incomingPod: makePod('p', withAntiAffinity(termForApp('db', perHost), termForApp('x', perHost))),
     pods: [dbPodOn('a1'), makePod('y', { on: 'a2', labels: { app: 'x' } })],
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'symmetry: the anti-affinity of an existing pod applies',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [dbPodOn('a1', withAntiAffinity(term('web')))],
-    want: 'b1',
+    pods: [dbPodOn('a1', withAntiAffinity(termForApp('web')))],
+    expected: 'b1',
   },
   {
     title: 'symmetry: everywhere',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [dbPodOn('a1', withAntiAffinity(term('web'))), makePod('y', { on: 'b1', ...withAntiAffinity(term('web')) })],
-    want: noNodesMessage("node(s) didn't satisfy existing pods anti-affinity rules"),
+    pods: [dbPodOn('a1', withAntiAffinity(termForApp('web'))), makePod('y', { on: 'b1', ...withAntiAffinity(termForApp('web')) })],
+    expected: noNodesMessage("node(s) didn't satisfy existing pods anti-affinity rules"),
   },
   {
     title: "symmetry: an existing pod's term covers only its own namespace",
     incomingPod: makePod('p', { labels: { app: 'web' }, namespace: 'prod' }),
-    pods: [dbPodOn('a1', withAntiAffinity(term('web')))],
-    want: 'b1',
+    pods: [dbPodOn('a1', withAntiAffinity(termForApp('web')))],
+    expected: 'b1',
   },
   {
     title: 'symmetry: by the labels of the namespace',
     incomingPod: makePod('p', { labels: { app: 'web' }, namespace: 'prod' }),
-    pods: [dbPodOn('a1', withAntiAffinity(term('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })))],
+    pods: [dbPodOn('a1', withAntiAffinity(termForApp('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })))],
     listers: { namespaces },
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'reasons of different nodes',
-    incomingPod: makePod('p', { labels: { app: 'web' }, ...withAffinity(term('db')) }),
-    pods: [dbPodOn('a1', withAntiAffinity(term('web')))],
-    want: "0/3 nodes are available: 1 node(s) didn't match pod affinity rules, 2 node(s) didn't satisfy existing pods anti-affinity rules.",
+    incomingPod: makePod('p', { labels: { app: 'web' }, ...withAffinity(termForApp('db')) }),
+    pods: [dbPodOn('a1', withAntiAffinity(termForApp('web')))],
+    expected: "0/3 nodes are available: 1 node(s) didn't match pod affinity rules, 2 node(s) didn't satisfy existing pods anti-affinity rules.",
   },
 ];
 
-for (const { title, incomingPod, want, ...shape } of filterCases) {
-  t.test(title, async (t) => t.equal(outcomeOf(createCluster({ nodes, ...shape }).schedule(incomingPod)), want));
+for (const { title, incomingPod, expected, ...options } of filterCases) {
+  t.test(title, async (t) => t.equal(outcomeOf(createCluster({ nodes, ...options }).schedule(incomingPod)), expected));
 }
 
-const weighted = (weight: number, app: string) => [{ weight, podAffinityTerm: term(app) }];
+const weightedTerms = (weight: number, app: string) => [{ weight, podAffinityTerm: termForApp(app) }];
 const preferredAffinity = (weight: number, app: string) => ({
-  affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: weighted(weight, app) } },
+  affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: weightedTerms(weight, app) } },
 });
 const preferredAntiAffinity = (weight: number, app: string) => ({
-  affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: weighted(weight, app) } },
+  affinity: { podAntiAffinity: { preferredDuringSchedulingIgnoredDuringExecution: weightedTerms(weight, app) } },
 });
 const configWithArgs = (text: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
@@ -204,13 +204,13 @@ profiles: [{ pluginConfig: [{ name: InterPodAffinity, args: ${text} }] }]`;
 const scoreCases: readonly (Partial<ClusterOptions> & {
   title: string;
   incomingPod: Pod;
-  want: Record<string, number> | undefined;
+  expected: Record<string, number> | undefined;
 })[] = [
   {
     title: 'preferred: the zone with the pod',
     incomingPod: makePod('p', preferredAffinity(5, 'db')),
     pods: [dbPodOn('a1')],
-    want: { a1: 100, a2: 100, b1: 0 },
+    expected: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'preferred: more pods weigh more',
@@ -220,51 +220,51 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
       makePod('x', { on: 'a2', labels: { app: 'db' } }),
       makePod('y', { on: 'b1', labels: { app: 'db' } }),
     ],
-    want: { a1: 100, a2: 100, b1: 0 },
+    expected: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'preferred anti: away from the pod',
     incomingPod: makePod('p', preferredAntiAffinity(5, 'db')),
     pods: [dbPodOn('a1')],
-    want: { a1: 0, a2: 0, b1: 100 },
+    expected: { a1: 0, a2: 0, b1: 100 },
   },
-  { title: 'no pod matches', incomingPod: makePod('p', preferredAffinity(5, 'db')), want: undefined },
+  { title: 'no pod matches', incomingPod: makePod('p', preferredAffinity(5, 'db')), expected: undefined },
   {
     title: 'symmetry: preferred affinity of an existing pod',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [dbPodOn('b1', preferredAffinity(3, 'web'))],
-    want: { a1: 0, a2: 0, b1: 100 },
+    expected: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'symmetry: preferred anti-affinity of an existing pod',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [dbPodOn('b1', preferredAntiAffinity(3, 'web'))],
-    want: { a1: 100, a2: 100, b1: 0 },
+    expected: { a1: 100, a2: 100, b1: 0 },
   },
   {
     title: 'symmetry: required affinity of an existing pod has weight 1',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [dbPodOn('b1', withAffinity(term('web')))],
-    want: { a1: 0, a2: 0, b1: 100 },
+    pods: [dbPodOn('b1', withAffinity(termForApp('web')))],
+    expected: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'hardPodAffinityWeight 0',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
-    pods: [dbPodOn('b1', withAffinity(term('web')))],
-    want: undefined,
+    pods: [dbPodOn('b1', withAffinity(termForApp('web')))],
+    expected: undefined,
     config: configWithArgs('{ hardPodAffinityWeight: 0 }'),
   },
   {
     title: 'ignorePreferredTermsOfExistingPods',
     incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [dbPodOn('b1', preferredAffinity(3, 'web'))],
-    want: undefined,
+    expected: undefined,
     config: configWithArgs('{ ignorePreferredTermsOfExistingPods: true }'),
   },
 ];
 
-for (const { title, incomingPod, want, ...shape } of scoreCases) {
+for (const { title, incomingPod, expected, ...options } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.strictSame(scoresOf(createCluster({ nodes, ...shape }).schedule(incomingPod), 'InterPodAffinity'), want),
+    t.strictSame(scoresOf(createCluster({ nodes, ...options }).schedule(incomingPod), 'InterPodAffinity'), expected),
   );
 }

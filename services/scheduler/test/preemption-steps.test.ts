@@ -11,25 +11,25 @@ import {
   node,
   type PodOptions,
   makePod,
-  termFor,
+  termForApp,
   withAntiAffinity,
   withRequests,
   withZoneSpread,
-  zone,
+  zoneLabel,
 } from './support.js';
-import { boundPvc, nodes, podWithPvcs, user, volume } from './volume-objects.js';
+import { boundPvc, nodes, podWithPvcs, boundPodWithPvcs, makePv } from './volume-objects.js';
 
 const webLabels = { labels: { app: 'web' } };
 const wholeNodeRequests = withRequests('4');
-const highPriorityPod = (shape: PodOptions = wholeNodeRequests) => makePod('high', { priority: 100, ...shape });
+const highPriorityPod = (options: PodOptions = wholeNodeRequests) => makePod('high', { priority: 100, ...options });
 const nodesWithBCordoned = [
-  node('a', { labels: { [zone]: 'a' } }),
-  node('b', { labels: { [zone]: 'b' }, unschedulable: true }),
+  node('a', { labels: { [zoneLabel]: 'a' } }),
+  node('b', { labels: { [zoneLabel]: 'b' }, unschedulable: true }),
 ];
 
 /** Schedules a pod, and returns the sorted names of the pods that it preempts, joined by commas. */
-async function victimsOf(shape: ClusterOptions, preemptor: Pod): Promise<string> {
-  const { schedule, preemptions } = createCluster(shape);
+async function victimsOf(options: ClusterOptions, preemptor: Pod): Promise<string> {
+  const { schedule, preemptions } = createCluster(options);
   schedule(preemptor);
   await settled();
   return preemptions
@@ -41,14 +41,14 @@ async function victimsOf(shape: ClusterOptions, preemptor: Pod): Promise<string>
 t.test('only the pods that block the preemptor are preempted', async (t) => {
   const bystanders = [makePod('idle', { on: 'a' }), makePod('foreign', { on: 'a', namespace: 'other', ...webLabels })];
   const cases: [string, placed: PodOptions, wanted: PodOptions, victims: string][] = [
-    ['anti-affinity', webLabels, withAntiAffinity(termFor('web')), 'x'],
-    ["the victim's anti-affinity", withAntiAffinity(termFor('web'), termFor('db')), webLabels, 'x'],
+    ['anti-affinity', webLabels, withAntiAffinity(termForApp('web')), 'x'],
+    ["the victim's anti-affinity", withAntiAffinity(termForApp('web'), termForApp('db')), webLabels, 'x'],
     ['spreading', webLabels, withZoneSpread(), 'x'],
-    ['affinity to the victim', { ...webLabels, ...wholeNodeRequests }, { ...wholeNodeRequests, ...withAffinity(termFor('web')) }, ''],
+    ['affinity to the victim', { ...webLabels, ...wholeNodeRequests }, { ...wholeNodeRequests, ...withAffinity(termForApp('web')) }, ''],
     [
       'affinity to its own group',
       { ...webLabels, ...wholeNodeRequests },
-      { ...webLabels, ...wholeNodeRequests, ...withAffinity(termFor('web')) },
+      { ...webLabels, ...wholeNodeRequests, ...withAffinity(termForApp('web')) },
       'x',
     ],
   ];
@@ -63,11 +63,11 @@ t.test('only the pods that block the preemptor are preempted', async (t) => {
     );
   const listers = {
     claims: listerOf([boundPvc('data', 'v', { accessModes: ['ReadWriteOncePod'] })]),
-    volumes: listerOf([volume('v')]),
+    volumes: listerOf([makePv('v')]),
   };
   t.equal(
     await victimsOf(
-      { nodes, listers, pods: [user('x', 'b', 'data'), ...bystanders] },
+      { nodes, listers, pods: [boundPodWithPvcs('x', 'b', 'data'), ...bystanders] },
       highPriorityPod(podWithPvcs('data').spec),
     ),
     'x',
@@ -86,7 +86,7 @@ t.test('the search stops with enough candidates, if one of them violates no disr
       spec: { selector: { matchLabels } },
     },
   ];
-  for (const [minCandidateNodesAbsolute, minCandidateNodesPercentage, budgets, victim] of [
+  for (const [minCandidateNodesAbsolute, minCandidateNodesPercentage, budgets, expectedVictim] of [
     [1, 0, [], 'a'],
     [1, 70, [], 'b'],
     [3, 50, [], 'c'],
@@ -98,7 +98,7 @@ t.test('the search stops with enough candidates, if one of them violates no disr
     const listers = { disruptionBudgets: listerOf(budgets) };
     t.equal(
       await victimsOf({ nodes: nodeNames.map((name) => node(name)), pods, config, listers }, highPriorityPod()),
-      victim,
+      expectedVictim,
     );
   }
 });
@@ -112,18 +112,18 @@ t.test('a nominated pod preempts again unless a victim is terminating on its usa
     [{}, { status: 'False' }, 'y'],
     [{}, { reason: 'EvictionByEvictionAPI' }, 'y'],
   ];
-  for (const [shape, conditionOverrides, victims] of cases) {
+  for (const [options, conditionOverrides, victims] of cases) {
     const conditions = [
       { type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler', ...conditionOverrides },
     ];
     const pods = [
-      { ...makePod('x', { on: 'a', deleting: true, ...shape }), status: { conditions } },
+      { ...makePod('x', { on: 'a', deleting: true, ...options }), status: { conditions } },
       makePod('y', { on: 'a', ...wholeNodeRequests }),
     ];
     t.equal(
       await victimsOf(
         { nodes: nodesWithBCordoned, pods },
-        { ...highPriorityPod(), status: { nominatedNodeName: shape.on ?? 'a' } },
+        { ...highPriorityPod(), status: { nominatedNodeName: options.on ?? 'a' } },
       ),
       victims,
     );
@@ -159,7 +159,7 @@ t.test('victims are chosen by priority first, then by age', async (t) => {
     makePod(`p${priority}`, {
       on: 'a',
       priority,
-      started: `2026-01-0${priority}T00:00:00Z`,
+      startTime: `2026-01-0${priority}T00:00:00Z`,
       ...withRequests('2'),
     }),
   );

@@ -32,7 +32,7 @@ interface Case extends Partial<ClusterOptions> {
   /** The pod to schedule. */
   readonly preemptor?: Pod;
   readonly expectedNode?: string;
-  readonly victims?: readonly string[];
+  readonly expectedVictims?: readonly string[];
   readonly expectedMessage?: string;
 }
 
@@ -42,7 +42,7 @@ const cases: readonly Case[] = [
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a')],
     expectedNode: 'a',
-    victims: ['x'],
+    expectedVictims: ['x'],
     expectedMessage: noNodesMessage(1, 'Insufficient cpu'),
   },
   {
@@ -51,25 +51,25 @@ const cases: readonly Case[] = [
     pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'a', { priority: 1 })],
     preemptor: highPriorityPod({ ...withRequests('2') }),
     expectedNode: 'a',
-    victims: ['y'],
+    expectedVictims: ['y'],
   },
   {
     title: 'all that are needed',
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a'), lowPriorityPod('y', 'a')],
     expectedNode: 'a',
-    victims: ['x', 'y'],
+    expectedVictims: ['x', 'y'],
   },
   {
     title: 'among equal priorities, the youngest pod is preempted',
     nodes: [nodeA],
     pods: [
-      lowPriorityPod('old', 'a', { started: '2026-01-01T00:00:00Z' }),
-      lowPriorityPod('new', 'a', { started: '2026-02-01T00:00:00Z' }),
+      lowPriorityPod('old', 'a', { startTime: '2026-01-01T00:00:00Z' }),
+      lowPriorityPod('new', 'a', { startTime: '2026-02-01T00:00:00Z' }),
     ],
     preemptor: highPriorityPod({ ...withRequests('2') }),
     expectedNode: 'a',
-    victims: ['new'],
+    expectedVictims: ['new'],
   },
   {
     title: 'pods with the same priority stay',
@@ -119,7 +119,7 @@ const cases: readonly Case[] = [
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...withBudgets(makeBudget('x', 0)),
     expectedNode: 'b',
-    victims: ['y'],
+    expectedVictims: ['y'],
   },
   {
     title: 'a budget that allows it',
@@ -127,7 +127,7 @@ const cases: readonly Case[] = [
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...withBudgets(makeBudget('x', 1)),
     expectedNode: 'a',
-    victims: ['x'],
+    expectedVictims: ['x'],
   },
   {
     title: 'a budget holds only as long as there is another way',
@@ -135,7 +135,7 @@ const cases: readonly Case[] = [
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } })],
     ...withBudgets(makeBudget('x', 0)),
     expectedNode: 'a',
-    victims: ['x'],
+    expectedVictims: ['x'],
   },
   {
     title: 'a pod that is evicted already violates nothing',
@@ -143,7 +143,7 @@ const cases: readonly Case[] = [
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...withBudgets(makeBudget('x', 0, { x: 'now' })),
     expectedNode: 'a',
-    victims: ['x'],
+    expectedVictims: ['x'],
   },
   {
     title: 'pods whose budget would be violated are spared first',
@@ -152,14 +152,14 @@ const cases: readonly Case[] = [
     ...withBudgets(makeBudget('x', 0)),
     preemptor: highPriorityPod({ ...withRequests('2') }),
     expectedNode: 'a',
-    victims: ['y'],
+    expectedVictims: ['y'],
   },
   {
     title: 'the node whose most important victim has the lowest priority',
     nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'b', { priority: 3 })],
     expectedNode: 'b',
-    victims: ['y'],
+    expectedVictims: ['y'],
   },
   {
     title: 'the smallest sum of priorities',
@@ -172,7 +172,7 @@ const cases: readonly Case[] = [
     ],
     preemptor: highPriorityPod({ ...withRequests('4') }),
     expectedNode: 'b',
-    victims: ['y1', 'y2'],
+    expectedVictims: ['y1', 'y2'],
   },
   {
     title: 'the fewest victims',
@@ -184,17 +184,17 @@ const cases: readonly Case[] = [
     ],
     preemptor: highPriorityPod({ ...withRequests('4') }),
     expectedNode: 'b',
-    victims: ['y'],
+    expectedVictims: ['y'],
   },
   {
     title: 'the latest start',
     nodes: [nodeA, nodeB],
     pods: [
-      lowPriorityPod('x', 'a', { started: '2026-01-01T00:00:00Z' }),
-      lowPriorityPod('y', 'b', { started: '2026-02-01T00:00:00Z' }),
+      lowPriorityPod('x', 'a', { startTime: '2026-01-01T00:00:00Z' }),
+      lowPriorityPod('y', 'b', { startTime: '2026-02-01T00:00:00Z' }),
     ],
     expectedNode: 'b',
-    victims: ['y'],
+    expectedVictims: ['y'],
   },
   {
     title: 'a host port is made free',
@@ -205,7 +205,7 @@ const cases: readonly Case[] = [
       containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }],
     }),
     expectedNode: 'a',
-    victims: ['x'],
+    expectedVictims: ['x'],
   },
   {
     title: 'anti-affinity of a victim no longer objects',
@@ -224,7 +224,7 @@ const cases: readonly Case[] = [
     ],
     preemptor: makePod('high', { priority: 1, labels: { app: 'high' } }),
     expectedNode: 'a',
-    victims: ['x'],
+    expectedVictims: ['x'],
   },
   {
     title: 'spreading counts without the victims',
@@ -243,7 +243,7 @@ const cases: readonly Case[] = [
       ],
     }),
     expectedNode: 'a',
-    victims: ['x'],
+    expectedVictims: ['x'],
   },
 ];
 
@@ -251,12 +251,12 @@ for (const {
   title,
   preemptor = highPriorityPod(),
   expectedNode: expectedNode,
-  victims = [],
+  expectedVictims = [],
   expectedMessage,
-  ...shape
+  ...options
 } of cases) {
   t.test(title, async (t) => {
-    const testCluster = createCluster(shape);
+    const testCluster = createCluster(options);
     const decision = testCluster.schedule(preemptor);
     t.equal(decision.kind, 'unfit');
     if (decision.kind !== 'unfit') return;
@@ -264,20 +264,20 @@ for (const {
     await new Promise((resolve) => setImmediate(resolve));
     t.strictSame(
       testCluster.preemptions.sort(),
-      victims.map((name) => `${name} for high on ${expectedNode}`).sort(),
+      expectedVictims.map((name) => `${name} for high on ${expectedNode}`).sort(),
     );
     if (expectedMessage !== undefined) t.equal(decision.message, expectedMessage);
   });
 }
 
 t.test('while its victims terminate, a pod preempts no others', async (t) => {
-  const terminating = lowPriorityPod('x', 'a', { deleting: true });
-  terminating.status = {
+  const terminatingVictim = lowPriorityPod('x', 'a', { deleting: true });
+  terminatingVictim.status = {
     conditions: [{ type: 'DisruptionTarget', status: 'True', reason: 'PreemptionByScheduler' }],
   };
   const wanted = highPriorityPod();
   wanted.status = { nominatedNodeName: 'a' };
-  const { schedule, preemptions } = createCluster({ nodes: [nodeA, nodeB], pods: [terminating, lowPriorityPod('y', 'b')] });
+  const { schedule, preemptions } = createCluster({ nodes: [nodeA, nodeB], pods: [terminatingVictim, lowPriorityPod('y', 'b')] });
   const decision = schedule(wanted);
   t.match(decision, {
     message: /preemption: not eligible due to a terminating pod on the nominated node\.$/,
@@ -307,7 +307,7 @@ t.test('a what-if request does not preempt pods', async (t) => {
 });
 
 t.test('simulating preemption leaves the topology spread counts unchanged', async (t) => {
-  const spread = {
+  const spreadOptions = {
     labels: { app: 's' },
     topologySpreadConstraints: [
       {
@@ -322,8 +322,8 @@ t.test('simulating preemption leaves the topology spread counts unchanged', asyn
     nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
   });
-  schedule(makePod('high', { priority: 1, ...spread }));
-  t.match(schedule(makePod('low', { priority: 0, ...spread })), {
+  schedule(makePod('high', { priority: 1, ...spreadOptions }));
+  t.match(schedule(makePod('low', { priority: 0, ...spreadOptions })), {
     kind: 'unfit',
     message: /topology spread constraints/,
   });

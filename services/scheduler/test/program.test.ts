@@ -11,7 +11,7 @@ t.test('kube-scheduler gets a copy of its config with clientConnection.kubeconfi
     const text = Buffer.from(await world.disk.readFile('/own/configuration.json')).toString();
     return [result.args, JSON.parse(text).clientConnection];
   };
-  const work = async () => {
+  const runAssertions = async () => {
     await world.disk.makeDirectory('/etc');
     await world.disk.writeFileAtomic('/etc/mine.yaml', 'clientConnection: { qps: 5 }');
     await world.disk.writeFileAtomic('/etc/cluster.yaml', 'profiles: []');
@@ -25,5 +25,5 @@ t.test('kube-scheduler gets a copy of its config with clientConnection.kubeconfi
       ]);
     await t.rejects(withConfigCopy(world, makeProgram('--config=mine.yaml'), ''), /absolute path/);
   };
-  await Promise.all([work(), simulation.run({ untilMs: simulation.nowMs + 10_000 })]);
+  await Promise.all([runAssertions(), simulation.run({ untilMs: simulation.nowMs + 10_000 })]);
 });

@@ -15,10 +15,10 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
   const { profile } = createCluster({ nodes: [] });
   const preEnqueue = [...profile.plugins.preEnqueue, ...extraPlugins];
   const gatedKeys: string[] = [];
-  const [sort] = profile.plugins.queueSort;
+  const [sortPlugin] = profile.plugins.queueSort;
   const queue = new SchedulingQueue({
     world: simulation.world('scheduler'),
-    compare: (x, y) => sort?.compare?.(x, y) ?? 0,
+    compare: (x, y) => sortPlugin?.compare?.(x, y) ?? 0,
     profileOf: () => ({ preEnqueue, hints: new HintTable(profile) }),
     backoffInitialMs: 1_000,
     backoffMaxMs: 10_000,
@@ -33,7 +33,7 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
   const rejectNext = (plugin?: string) => {
     const queuedPod = queue.tryTake();
     if (queuedPod === undefined) throw new Error('nothing to take');
-    queue.unschedulable(queuedPod, queuedPod.info, new Set(plugin === undefined ? [] : [plugin]));
+    queue.markUnschedulable(queuedPod, queuedPod.info, new Set(plugin === undefined ? [] : [plugin]));
     return queuedPod;
   };
   const advanceTo = (untilMs: number) => simulation.run({ untilMs });
@@ -41,9 +41,9 @@ function setUp(extraPlugins: readonly Plugin[] = []) {
 }
 
 const podDeleted: ClusterEvent = { kind: 'AssignedPod/Delete', pod: { before: makePod('x', { on: 'a' }) } };
-const nodeAdded = (...shape: Parameters<typeof node>): ClusterEvent => ({
+const nodeAdded = (...args: Parameters<typeof node>): ClusterEvent => ({
   kind: 'Node/Add',
-  node: { after: node(...shape) },
+  node: { after: node(...args) },
 });
 
 t.test('pods are sorted by priority, then by age', async (t) => {
@@ -115,7 +115,7 @@ t.test('events that arrive while a pod is being scheduled are not missed', async
   const queuedPod = queue.tryTake();
   if (queuedPod === undefined) throw new Error('nothing to take');
   queue.handleEvent(podDeleted);
-  queue.unschedulable(queuedPod, queuedPod.info, new Set(['NodeResourcesFit']));
+  queue.markUnschedulable(queuedPod, queuedPod.info, new Set(['NodeResourcesFit']));
   t.strictSame(queue.sizes, { active: 0, backoff: 1, unschedulable: 0, gated: 0 });
 });
 
@@ -125,7 +125,7 @@ t.test('a pod that is deleted while it is scheduled is not added again', async (
   const queuedPod = queue.tryTake();
   if (queuedPod === undefined) throw new Error('nothing to take');
   queue.remove('default/p');
-  queue.unschedulable(queuedPod, queuedPod.info, new Set());
+  queue.markUnschedulable(queuedPod, queuedPod.info, new Set());
   t.strictSame(queue.sizes, { active: 0, backoff: 0, unschedulable: 0, gated: 0 });
 });
 
@@ -139,8 +139,8 @@ t.test('finishing the attempt for a deleted pod does not affect a later pod of t
   const recreatedPod = queue.tryTake();
   if (oldPod === undefined || recreatedPod === undefined) throw new Error('nothing to take');
   queue.done(oldPod.info);
-  queue.unschedulable(oldPod, oldPod.info, new Set());
-  queue.unschedulable(recreatedPod, recreatedPod.info, new Set(['NodeResourcesFit']));
+  queue.markUnschedulable(oldPod, oldPod.info, new Set());
+  queue.markUnschedulable(recreatedPod, recreatedPod.info, new Set(['NodeResourcesFit']));
   t.strictSame(queue.sizes, { active: 0, backoff: 0, unschedulable: 1, gated: 0 });
 });
 
@@ -201,7 +201,7 @@ const webAffinity = {
     },
   },
 };
-const spreadWeb = {
+const webSpread = {
   topologySpreadConstraints: [
     {
       maxSkew: 1,
@@ -212,7 +212,7 @@ const spreadWeb = {
   ],
 };
 const webPod = (namespace = 'default') => makePod('w', { on: 'a', labels: { app: 'web' }, namespace });
-const taint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
+const withTaint = { taints: [{ key: 'k', effect: 'NoSchedule' }] };
 
 const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent; title: string; requeues: boolean }[] =
   [
@@ -254,14 +254,14 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
     {
       plugin: 'TaintToleration',
       pendingPod: makePod('p'),
-      event: nodeUpdated('Node/UpdateTaint', taint, {}),
+      event: nodeUpdated('Node/UpdateTaint', withTaint, {}),
       title: 'the taint goes',
       requeues: true,
     },
     {
       plugin: 'TaintToleration',
       pendingPod: makePod('p'),
-      event: nodeUpdated('Node/UpdateTaint', {}, taint),
+      event: nodeUpdated('Node/UpdateTaint', {}, withTaint),
       title: 'a taint comes',
       requeues: false,
     },
@@ -338,21 +338,21 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
     },
     {
       plugin: 'PodTopologySpread',
-      pendingPod: makePod('p', spreadWeb),
+      pendingPod: makePod('p', webSpread),
       event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
       title: 'a pod it counts comes',
       requeues: true,
     },
     {
       plugin: 'PodTopologySpread',
-      pendingPod: makePod('p', spreadWeb),
+      pendingPod: makePod('p', webSpread),
       event: podDeleted,
       title: 'a pod it does not count goes',
       requeues: false,
     },
     {
       plugin: 'PodTopologySpread',
-      pendingPod: makePod('p', spreadWeb),
+      pendingPod: makePod('p', webSpread),
       event: nodeAdded('b'),
       title: 'a domain comes',
       requeues: true,
@@ -432,5 +432,5 @@ t.test('KeyedHeap pops items in ascending order, and can replace and remove item
   t.equal(heap.remove('e'), 0);
   heap.put('a', 0);
   t.equal(heap.remove('nobody'), undefined);
-  t.strictSame([heap.take(), heap.take(), heap.take(), heap.take(), heap.take()], [0, 1, 1, 2, undefined]);
+  t.strictSame([heap.pop(), heap.pop(), heap.pop(), heap.pop(), heap.pop()], [0, 1, 1, 2, undefined]);
 });

@@ -4,11 +4,11 @@ import { podRequests } from '../src/framework/amounts.js';
 
 /** Tests the requests of a pod during a resize (KEP-1287). */
 function makeResizingPod(requestedCpu: string, allocatedCpu: string | undefined, reason?: string): Pod {
-  const status = { name: 'c', image: '', imageID: '', ready: true, restartCount: 0 };
+  const baseStatus = { name: 'c', image: '', imageID: '', ready: true, restartCount: 0 };
   const containerStatus: ContainerStatus =
     allocatedCpu === undefined
-      ? status
-      : { ...status, allocatedResources: { cpu: allocatedCpu }, resources: { requests: { cpu: allocatedCpu } } };
+      ? baseStatus
+      : { ...baseStatus, allocatedResources: { cpu: allocatedCpu }, resources: { requests: { cpu: allocatedCpu } } };
   const pendingCondition = { type: 'PodResizePending', status: 'True', reason: reason ?? '' };
   return {
     apiVersion: 'v1',

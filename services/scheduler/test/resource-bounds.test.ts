@@ -13,12 +13,12 @@ const podWithRequests = (requests: Record<string, string>, on?: string) =>
 
 /**
  * Runs the NodeResourcesFit filter on a node with 10 of each resource, where one bound pod already requests
- * `used`.
+ * `existingRequests`.
  */
-function filterResult(used: Record<string, string>, incomingRequests: Record<string, string>, pods = '2'): string {
+function filterResult(existingRequests: Record<string, string>, incomingRequests: Record<string, string>, pods = '2'): string {
   const { cache, snapshot } = createCluster({
     nodes: [node('a', { pods, ...tenOfEach })],
-    pods: [podWithRequests(used, 'a')],
+    pods: [podWithRequests(existingRequests, 'a')],
   });
   const preFilterResult = resourcesFit().preFilter?.(createPodInfo(podWithRequests(incomingRequests)), snapshot);
   const nodeInfo = cache.node('a');
@@ -77,10 +77,10 @@ t.test('RequestedToCapacityRatio is flat outside its shape, and leaves out score
     { utilization: 60, score: 10 },
     { utilization: 80, score: 0 },
   ];
-  const weighted = [{ name: 'cpu', weight: 3 }, { name: 'memory' }, { name: 'a.io/gpu' }];
+  const resourceWeights = [{ name: 'cpu', weight: 3 }, { name: 'memory' }, { name: 'a.io/gpu' }];
   const scoringStrategy = {
     type: 'RequestedToCapacityRatio',
-    resources: weighted,
+    resources: resourceWeights,
     requestedToCapacityRatio: { shape },
   };
   const { schedule } = createCluster({
@@ -97,8 +97,8 @@ t.test('RequestedToCapacityRatio is flat outside its shape, and leaves out score
 });
 
 t.test('default requests count for the fit score, but not for the balance score', async (t) => {
-  const small = { cpu: '1', memory: '1000Mi' };
-  const { schedule } = createCluster({ nodes: [node('a', small), node('b', small)], pods: [podWithRequests({}, 'a')] });
+  const smallNode = { cpu: '1', memory: '1000Mi' };
+  const { schedule } = createCluster({ nodes: [node('a', smallNode), node('b', smallNode)], pods: [podWithRequests({}, 'a')] });
   const decision = schedule(podWithRequests({ cpu: '500m' }));
   t.strictSame(scoresOf(decision, fitPlugin), { a: 50, b: 65 });
   t.strictSame(scoresOf(decision, 'NodeResourcesBalancedAllocation'), { a: 75, b: 75 });

@@ -20,9 +20,9 @@ const makeClaim = (
   spec: { devices: { requests: [{ name: 'gpu', exactly: { deviceClassName } }] } },
   status,
 });
-const allocatedOn = (name: string, ...users: string[]) => ({
+const allocatedOn = (name: string, ...consumerPods: string[]) => ({
   allocation: { nodeSelector: pinnedToNode(name).nodeAffinity.required },
-  reservedFor: users.map((user) => ({ resource: 'pods', name: user, uid: `uid-default-${user}` })),
+  reservedFor: consumerPods.map((user) => ({ resource: 'pods', name: user, uid: `uid-default-${user}` })),
 });
 const podWithClaims = (...names: string[]) =>
   makePod('p', { resourceClaims: names.map((name) => ({ name, resourceClaimName: name })) });
@@ -64,7 +64,7 @@ function clusterWithClaims(...claims: ResourceClaim[]) {
     );
     if (decision.kind !== 'fits' || plugin?.reserve?.(info, decision.node) !== undefined)
       throw new Error('no node');
-    return { bind: () => plugin?.preBind?.(info, 'b'), undo: () => plugin?.unreserve?.(info, 'b') };
+    return { bind: () => plugin?.preBind?.(info, 'b'), unreserve: () => plugin?.unreserve?.(info, 'b') };
   };
   return { writes, reserve, plugin, ...testCluster };
 }
@@ -80,9 +80,9 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
     makeClaim('near', allocatedOn('b')),
     makeClaim('anywhere', { allocation: {} }),
   );
-  const templated = makePod('p', { resourceClaims: [{ name: 'c', resourceClaimTemplateName: 't' }] });
+  const podWithTemplate = makePod('p', { resourceClaims: [{ name: 'c', resourceClaimTemplateName: 't' }] });
   const podWithGeneratedClaim = (resourceClaimName?: string) => ({
-    ...templated,
+    ...podWithTemplate,
     status: { resourceClaimStatuses: [{ name: 'c', resourceClaimName }] },
   });
   for (const [incomingPod, expected, isQueued] of [
@@ -94,7 +94,7 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
     [podWithClaims('odd'), /class tpu does not exist/, true],
     [podWithClaims('absent'), /could not find/, false],
     [podWithClaims('going'), /is being deleted/, false],
-    [templated, /not created yet/, false],
+    [podWithTemplate, /not created yet/, false],
     [podWithGeneratedClaim('foreign'), /pod is not owner/, false],
     [podWithGeneratedClaim('loose'), /pod is not owner/, false],
   ] as const) {
@@ -105,12 +105,12 @@ t.test('a pod runs where its devices are, and waits for claims that it cannot us
 
 t.test('a reserved device is unavailable to other pods until its binding fails', async (t) => {
   const testCluster = clusterWithClaims(makeClaim('x'), makeClaim('y'));
-  const { bind, undo } = testCluster.reserve(podWithClaims('x'));
+  const { bind, unreserve } = testCluster.reserve(podWithClaims('x'));
   t.equal(feasibleNodes(testCluster, podWithClaims('y')), '');
   t.match(outcomeOf(testCluster.schedule(podWithClaims('x'))), /in the process of being allocated/);
   testCluster.handle.actions.reserveClaim = () => Promise.reject(statusErrors.badRequest('no'));
   t.match(await bind(), { code: 'error', reasons: ['no'] });
-  undo();
+  unreserve();
   t.equal(feasibleNodes(testCluster, podWithClaims('y')), 'b');
 });
 
@@ -121,18 +121,18 @@ t.test('preBind writes only missing allocations and reservations; unreserve keep
     makeClaim('shared', allocatedOn('b', 'q')),
     makeClaim('mine', allocatedOn('b', 'p')),
   );
-  const { bind, undo } = testCluster.reserve(podWithClaims('x', 'shared', 'mine'));
+  const { bind, unreserve } = testCluster.reserve(podWithClaims('x', 'shared', 'mine'));
   t.strictSame([await bind(), testCluster.writes], [undefined, ['x: gpu-0', 'shared: as it is']]);
-  undo();
+  unreserve();
   t.equal(feasibleNodes(testCluster, podWithClaims('y')), '');
 });
 
 t.test('a claim allocated on an unusable node is deallocated, unless another pod uses it', async (t) => {
-  for (const [users, message, expected] of [
+  for (const [consumerPods, message, expected] of [
     [['p'], /deallocation of/, ['free x']],
     [['p', 'q'], /still not schedulable/, []],
   ] as const) {
-    const { schedule, writes } = clusterWithClaims(makeClaim('x', allocatedOn('gone', ...users)));
+    const { schedule, writes } = clusterWithClaims(makeClaim('x', allocatedOn('gone', ...consumerPods)));
     t.match(schedule(podWithClaims('x')), { message });
     t.strictSame(writes, expected);
   }

@@ -27,17 +27,17 @@ async function setUp(t: Test, config = defaultConfig, api = new MemoryApi(), kub
     configuration: parseConfiguration(config),
     metrics,
   });
-  const stop = new AbortController();
+  const leaderAbort = new AbortController();
   let nowMs = 0;
   const advance = async (forMs: number) => {
     nowMs += forMs;
     await simulation.run({ untilMs: nowMs });
   };
   scheduler.start();
-  const leaderLoop = scheduler.lead(stop.signal);
+  const leaderLoop = scheduler.lead(leaderAbort.signal);
   await advance(100);
   t.teardown(async () => {
-    stop.abort();
+    leaderAbort.abort();
     scheduler.stop();
     await advance(100);
     await leaderLoop;
@@ -92,12 +92,12 @@ t.test('a burst of pods never overfills a node, even before the watch reports th
   const podNames = Array.from({ length: 20 }, (_, index) => `p${index}`);
   for (const name of podNames) putPod(makePod(name, withRequests('1')));
   await advance(2_000);
-  const used = new Map<string, number>();
+  const podCountByNode = new Map<string, number>();
   for (const name of podNames) {
     const nodeName = nodeOf(name);
-    if (nodeName !== undefined) used.set(nodeName, (used.get(nodeName) ?? 0) + 1);
+    if (nodeName !== undefined) podCountByNode.set(nodeName, (podCountByNode.get(nodeName) ?? 0) + 1);
   }
-  t.strictSame([...used.values()], [4, 4, 4]);
+  t.strictSame([...podCountByNode.values()], [4, 4, 4]);
 });
 
 t.test('a refused binding releases the reserved resources, and is tried again', async (t) => {
@@ -309,10 +309,10 @@ t.test('repeated failures of an unchanged pod form an event series with a final 
 t.test('a decision that an older release stored in a pod annotation is still returned', async (t) => {
   const { advance, scheduler, putPod } = await setUp(t);
   const counts = { timeMs: 1, tookMs: 1, attempt: 1, nodes: 2, looked: 2, feasible: 2 };
-  const table = { plugins: [['TaintToleration', 3]], scores: [['a', 300, 100]] };
+  const scoreTable = { plugins: [['TaintToleration', 3]], scores: [['a', 300, 100]] };
   const annotationText = JSON.stringify({
     ...counts,
-    ...table,
+    ...scoreTable,
     profile: 'default-scheduler',
     node: 'a',
     refused: [],

@@ -11,12 +11,12 @@ interface Case extends ClusterOptions {
   /** The pod to schedule. */
   readonly incomingPod: Pod;
   /** The expected score by node name, or undefined if the plugin skips scoring. */
-  readonly want: Record<string, number> | undefined;
+  readonly expected: Record<string, number> | undefined;
 }
 
 const fitPlugin = 'NodeResourcesFit';
 const balancePlugin = 'NodeResourcesBalancedAllocation';
-const strategy = (text: string) => `
+const configWithStrategy = (text: string) => `
 apiVersion: kubescheduler.config.k8s.io/v1
 kind: KubeSchedulerConfiguration
 profiles: [{ pluginConfig: [{ name: NodeResourcesFit, args: { scoringStrategy: ${text} } }] }]`;
@@ -40,7 +40,7 @@ const cases: readonly Case[] = [
     plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
-    want: { a: 75, b: 75 },
+    expected: { a: 75, b: 75 },
   },
   {
     title: 'LeastAllocated: bound pods count',
@@ -48,7 +48,7 @@ const cases: readonly Case[] = [
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
-    want: { a: 25, b: 75 },
+    expected: { a: 25, b: 75 },
   },
   // 100m of 4000m leaves 97 %, 200 MiB of 8 GiB leaves 97 %.
   {
@@ -56,7 +56,7 @@ const cases: readonly Case[] = [
     plugin: fitPlugin,
     incomingPod: makePod('p'),
     nodes: twoNodes,
-    want: { a: 97, b: 97 },
+    expected: { a: 97, b: 97 },
   },
   {
     title: 'MostAllocated packs',
@@ -64,16 +64,16 @@ const cases: readonly Case[] = [
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
-    want: { a: 75, b: 25 },
-    config: strategy('{ type: MostAllocated }'),
+    expected: { a: 75, b: 25 },
+    config: configWithStrategy('{ type: MostAllocated }'),
   },
   {
     title: 'MostAllocated with weights',
     plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
-    want: { a: 31, b: 31 },
-    config: strategy(
+    expected: { a: 31, b: 31 },
+    config: configWithStrategy(
       '{ type: MostAllocated, resources: [{ name: cpu, weight: 3 }, { name: memory, weight: 1 }] }',
     ),
   },
@@ -83,8 +83,8 @@ const cases: readonly Case[] = [
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
-    want: { a: 75, b: 25 },
-    config: strategy(
+    expected: { a: 75, b: 25 },
+    config: configWithStrategy(
       '{ type: RequestedToCapacityRatio, requestedToCapacityRatio: { shape: [{ utilization: 0, score: 0 }, { utilization: 100, score: 10 }] } }',
     ),
   },
@@ -94,8 +94,8 @@ const cases: readonly Case[] = [
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
     pods: [podUsingHalfOfA],
-    want: { a: 25, b: 75 },
-    config: strategy(
+    expected: { a: 25, b: 75 },
+    config: configWithStrategy(
       '{ type: RequestedToCapacityRatio, requestedToCapacityRatio: { shape: [{ utilization: 0, score: 10 }, { utilization: 100, score: 0 }] } }',
     ),
   },
@@ -104,23 +104,23 @@ const cases: readonly Case[] = [
     plugin: fitPlugin,
     incomingPod: makePod('p', { containers: [makeContainer({ 'example.com/gpu': '1' })] }),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '2' } }), node('b', { extraResources: { 'example.com/gpu': '4' } })],
-    want: { a: 50, b: 25 },
-    config: strategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
+    expected: { a: 50, b: 25 },
+    config: configWithStrategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
   },
   {
     title: 'an extended resource does not count for others',
     plugin: fitPlugin,
     incomingPod: makePod('p'),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '2' } }), node('b')],
-    want: { a: 0, b: 0 },
-    config: strategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
+    expected: { a: 0, b: 0 },
+    config: configWithStrategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
   },
   {
     title: 'balance: equal shares',
     plugin: balancePlugin,
     incomingPod: makePod('p', withRequests('2', '4Gi')),
     nodes: twoNodes,
-    want: { a: 100, b: 100 },
+    expected: { a: 100, b: 100 },
   },
   // CPU is 75% used and memory 25%. The standard deviation is 0.25, so the score is 75.
   {
@@ -128,7 +128,7 @@ const cases: readonly Case[] = [
     plugin: balancePlugin,
     incomingPod: makePod('p', withRequests('3', '2Gi')),
     nodes: twoNodes,
-    want: { a: 75, b: 75 },
+    expected: { a: 75, b: 75 },
   },
   {
     title: 'balance: a pod that evens out',
@@ -136,36 +136,36 @@ const cases: readonly Case[] = [
     incomingPod: makePod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
     pods: [makePod('x', { on: 'a', ...withRequests('1') })],
-    want: { a: 100, b: 87 },
+    expected: { a: 100, b: 87 },
   },
   {
     title: 'balance: no score for a pod without requests',
     plugin: balancePlugin,
     incomingPod: makePod('p'),
     nodes: twoNodes,
-    want: undefined,
+    expected: undefined,
   },
   {
     title: 'preferred nodes by weight',
     plugin: 'NodeAffinity',
     incomingPod: podPreferring(preferredTerm(2, 'x'), preferredTerm(6, 'y')),
     nodes: [node('a', { labels: { x: '' } }), node('b', { labels: { x: '', y: '' } }), node('c')],
-    want: { a: 25, b: 100, c: 0 },
+    expected: { a: 25, b: 100, c: 0 },
   },
-  { title: 'nothing preferred', plugin: 'NodeAffinity', incomingPod: makePod('p'), nodes: twoNodes, want: undefined },
+  { title: 'nothing preferred', plugin: 'NodeAffinity', incomingPod: makePod('p'), nodes: twoNodes, expected: undefined },
   {
     title: 'PreferNoSchedule taints count against a node',
     plugin: 'TaintToleration',
     incomingPod: makePod('p'),
     nodes: [node('a', { taints: softTaints('k', 'l') }), node('b', { taints: softTaints('k') }), node('c')],
-    want: { a: 0, b: 50, c: 100 },
+    expected: { a: 0, b: 50, c: 100 },
   },
   {
     title: 'tolerated PreferNoSchedule taints do not count',
     plugin: 'TaintToleration',
     incomingPod: makePod('p', { tolerations: [{ key: 'k', operator: 'Exists' }] }),
     nodes: [node('a', { taints: softTaints('k') }), node('b', { taints: softTaints('l') })],
-    want: { a: 100, b: 0 },
+    expected: { a: 100, b: 0 },
   },
   // A 512 MiB image on half of the nodes counts as 256 MiB, which scores 100 * (256 - 23) / (1000 - 23).
   {
@@ -173,34 +173,34 @@ const cases: readonly Case[] = [
     plugin: 'ImageLocality',
     incomingPod: makePod('p'),
     nodes: [node('a', withImage(512)), node('b')],
-    want: { a: 23, b: 0 },
+    expected: { a: 23, b: 0 },
   },
   {
     title: 'an image that every node has',
     plugin: 'ImageLocality',
     incomingPod: makePod('p'),
     nodes: [node('a', withImage(1000)), node('b', withImage(1000))],
-    want: { a: 100, b: 100 },
+    expected: { a: 100, b: 100 },
   },
   {
     title: 'small images do not matter',
     plugin: 'ImageLocality',
     incomingPod: makePod('p'),
     nodes: [node('a', withImage(20)), node('b', withImage(20))],
-    want: { a: 0, b: 0 },
+    expected: { a: 0, b: 0 },
   },
   {
     title: 'an image that no node has',
     plugin: 'ImageLocality',
     incomingPod: makePod('p'),
     nodes: [node('a', withImage(500, 'other:1')), node('b')],
-    want: undefined,
+    expected: undefined,
   },
 ];
 
-for (const { title, plugin, incomingPod, want, ...shape } of cases) {
+for (const { title, plugin, incomingPod, expected, ...options } of cases) {
   t.test(`${plugin}: ${title}`, async (t) => {
-    t.strictSame(scoresOf(createCluster(shape).schedule(incomingPod), plugin), want);
+    t.strictSame(scoresOf(createCluster(options).schedule(incomingPod), plugin), expected);
   });
 }
 

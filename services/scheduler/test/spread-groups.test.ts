@@ -11,17 +11,17 @@ import {
   type PodOptions,
   makePod,
   withZoneSpread,
-  zone,
+  zoneLabel,
 } from './support.js';
 import { metadataFor, nodes } from './volume-objects.js';
 
 t.test('pods that differ only in their node inclusion policies do not share cached counts', async (t) => {
   const taints = [{ key: 'k', effect: 'NoSchedule' }];
   const testCluster = createCluster({
-    nodes: [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' }, taints })],
+    nodes: [node('a', { labels: { [zoneLabel]: 'a' } }), node('b', { labels: { [zoneLabel]: 'b' }, taints })],
     pods: [makePod('x', { on: 'a', labels: { app: 'web' } })],
   });
-  const [nodeSelector, honorsTaints] = [{ [zone]: 'a' }, withZoneSpread({ nodeTaintsPolicy: 'Honor' })];
+  const [nodeSelector, honorsTaints] = [{ [zoneLabel]: 'a' }, withZoneSpread({ nodeTaintsPolicy: 'Honor' })];
   const cases: [PodOptions, string][] = [
     [withZoneSpread(), ''],
     [honorsTaints, 'a'],
@@ -29,26 +29,26 @@ t.test('pods that differ only in their node inclusion policies do not share cach
     [{ nodeSelector, ...withZoneSpread() }, 'a'],
     [{ nodeSelector, ...withZoneSpread({ nodeAffinityPolicy: 'Ignore' }) }, ''],
   ];
-  for (const [shape, expected] of cases) t.equal(feasibleNodes(testCluster, makePod('p', shape)), expected);
+  for (const [options, expected] of cases) t.equal(feasibleNodes(testCluster, makePod('p', options)), expected);
 });
 
 t.test("default constraints count the pods that match the pod's Services and its controller", async (t) => {
-  const defaultConstraints = [{ maxSkew: 1, topologyKey: zone, whenUnsatisfiable: 'DoNotSchedule' }];
+  const defaultConstraints = [{ maxSkew: 1, topologyKey: zoneLabel, whenUnsatisfiable: 'DoNotSchedule' }];
   const config = pluginConfigText('PodTopologySpread', { defaultingType: 'List', defaultConstraints });
-  const [appLabel, tier] = [{ app: 'web' }, { tier: 'front' }];
+  const [appLabel, tierLabel] = [{ app: 'web' }, { tier: 'front' }];
   // Zone a has more pods with both labels, and zone b has more with either of them.
-  const pods = [{ ...appLabel, ...tier }, appLabel, appLabel, tier, tier].map((labels, index) =>
+  const pods = [{ ...appLabel, ...tierLabel }, appLabel, appLabel, tierLabel, tierLabel].map((labels, index) =>
     makePod(`x${index}`, { labels, on: index === 0 ? 'a' : 'b' }),
   );
   const listerWith = <Spec>(kind: string, spec: Spec) =>
     listerOf([{ apiVersion: 'v1', kind, metadata: metadataFor('web'), spec }]);
   for (const [apiVersion, kind, selector, expected] of [
     ['apps/v1', 'ReplicaSet', undefined, 'a'],
-    ['apps/v1', 'ReplicaSet', tier, 'b'],
-    ['v1', 'ReplicationController', tier, 'b'],
+    ['apps/v1', 'ReplicaSet', tierLabel, 'b'],
+    ['v1', 'ReplicationController', tierLabel, 'b'],
     ['apps/v1', 'ReplicaSet', { tier: 'back' }, 'a'],
-    ['v1', 'Node', tier, 'a'],
-    ['other/v1', 'ReplicaSet', { ...tier, app: 'db' }, 'ab'],
+    ['v1', 'Node', tierLabel, 'a'],
+    ['other/v1', 'ReplicaSet', { ...tierLabel, app: 'db' }, 'ab'],
     ['other/v1', 'ReplicationController', undefined, 'ab'],
   ] as const) {
     const listers = {
@@ -56,7 +56,7 @@ t.test("default constraints count the pods that match the pod's Services and its
       replicaSets: listerWith('ReplicaSet', { selector: { matchLabels: appLabel } }),
       replicationControllers: listerWith('ReplicationController', { selector: appLabel }),
     };
-    const incomingPod = makePod('p', { labels: { ...appLabel, ...tier } });
+    const incomingPod = makePod('p', { labels: { ...appLabel, ...tierLabel } });
     incomingPod.metadata.ownerReferences = [{ apiVersion, kind, name: 'web', uid: 'u', controller: true }];
     t.equal(feasibleNodes(createCluster({ nodes, pods, config, listers }), incomingPod), expected, kind);
   }

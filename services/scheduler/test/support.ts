@@ -12,7 +12,7 @@ import { type Decision, schedulePod } from '../src/framework/schedule-pod.js';
 import { Nominator } from '../src/queue/nominator.js';
 
 export const hostnameLabel = 'kubernetes.io/hostname';
-export const zone = 'topology.kubernetes.io/zone';
+export const zoneLabel = 'topology.kubernetes.io/zone';
 
 export interface NodeOptions {
   readonly cpu?: string;
@@ -26,8 +26,8 @@ export interface NodeOptions {
   readonly images?: { names: string[]; sizeBytes: number }[];
 }
 
-export function node(name: string, shape: NodeOptions = {}): Node {
-  const { cpu = '4', memory = '8Gi', pods = '110', labels = {}, taints, unschedulable, extraResources, images } = shape;
+export function node(name: string, options: NodeOptions = {}): Node {
+  const { cpu = '4', memory = '8Gi', pods = '110', labels = {}, taints, unschedulable, extraResources, images } = options;
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -46,13 +46,13 @@ export interface PodOptions extends Spec {
   readonly namespace?: string;
   /** The node to which the pod is bound. */
   readonly on?: string;
-  readonly started?: string;
+  readonly startTime?: string;
   readonly owner?: { kind: string; name: string };
   readonly deleting?: boolean;
 }
 
-export function makePod(name: string, shape: PodOptions = {}): Pod {
-  const { labels = {}, namespace = 'default', on, started, owner, deleting, ...spec } = shape;
+export function makePod(name: string, options: PodOptions = {}): Pod {
+  const { labels = {}, namespace = 'default', on, startTime, owner, deleting, ...spec } = options;
   const ownerReferences =
     owner === undefined
       ? {}
@@ -76,7 +76,7 @@ export function makePod(name: string, shape: PodOptions = {}): Pod {
       ...(on === undefined ? {} : { nodeName: on }),
       ...spec,
     },
-    status: { phase: 'Pending', ...(started === undefined ? {} : { startTime: started }) },
+    status: { phase: 'Pending', ...(startTime === undefined ? {} : { startTime: startTime }) },
   };
 }
 
@@ -203,7 +203,7 @@ export function outcomeOf(decision: Decision): string {
 /** Returns the scores of one plugin by node. */
 export function scoresOf(decision: Decision, plugin: string): Record<string, number> | undefined {
   if (decision.kind !== 'fits') return undefined;
-  const scores = decision.scored?.plugins.find(({ name }) => name === plugin)?.scores;
+  const scores = decision.nodeScores?.plugins.find(({ name }) => name === plugin)?.scores;
   return scores === undefined
     ? undefined
     : Object.fromEntries(decision.feasibleNodes.map(({ name }, index) => [name, scores[index] ?? Number.NaN]));
@@ -230,11 +230,11 @@ export function pluginConfigText(name: string, args: object): string {
   });
 }
 
-export const termFor = (app: string, topologyKey = zone) => ({
+export const termForApp = (app: string, topologyKey = zoneLabel) => ({
   topologyKey,
   labelSelector: { matchLabels: { app } },
 });
-type Term = ReturnType<typeof termFor>;
+type Term = ReturnType<typeof termForApp>;
 export const withAffinity = (...terms: Term[]) => ({
   affinity: { podAffinity: { requiredDuringSchedulingIgnoredDuringExecution: terms } },
 });
@@ -245,5 +245,5 @@ export const withAntiAffinity = (...terms: Term[]) => ({
 /** Pod options with the label app=web and a hard constraint that spreads such pods across zones. */
 export const withZoneSpread = (overrides: object = {}) => ({
   labels: { app: 'web' },
-  topologySpreadConstraints: [{ maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...termFor('web'), ...overrides }],
+  topologySpreadConstraints: [{ maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule', ...termForApp('web'), ...overrides }],
 });

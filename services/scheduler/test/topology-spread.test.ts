@@ -11,17 +11,17 @@ import {
   outcomeOf,
   makePod,
   scoresOf,
-  zone,
+  zoneLabel,
 } from './support.js';
 
 const nodes = [
-  node('a1', { labels: { [zone]: 'a' } }),
-  node('a2', { labels: { [zone]: 'a' } }),
-  node('b1', { labels: { [zone]: 'b' } }),
+  node('a1', { labels: { [zoneLabel]: 'a' } }),
+  node('a2', { labels: { [zoneLabel]: 'a' } }),
+  node('b1', { labels: { [zoneLabel]: 'b' } }),
 ];
 const makeConstraint = (overrides: Partial<TopologySpreadConstraint> = {}): TopologySpreadConstraint => ({
   maxSkew: 1,
-  topologyKey: zone,
+  topologyKey: zoneLabel,
   whenUnsatisfiable: 'DoNotSchedule',
   labelSelector: { matchLabels: { app: 'a' } },
   ...overrides,
@@ -43,90 +43,90 @@ const inZoneA = {
   affinity: {
     nodeAffinity: {
       requiredDuringSchedulingIgnoredDuringExecution: {
-        nodeSelectorTerms: [{ matchExpressions: [{ key: zone, operator: 'In', values: ['a'] }] }],
+        nodeSelectorTerms: [{ matchExpressions: [{ key: zoneLabel, operator: 'In', values: ['a'] }] }],
       },
     },
   },
 };
-const taintedC = node('c1', { labels: { [zone]: 'c' }, taints: [{ key: 'k', effect: 'NoSchedule' }] });
+const taintedNodeInZoneC = node('c1', { labels: { [zoneLabel]: 'c' }, taints: [{ key: 'k', effect: 'NoSchedule' }] });
 
-const filterCases: readonly (Partial<ClusterOptions> & { title: string; incomingPod: Pod; want: string })[] = [
-  { title: 'the emptier zone', incomingPod: podWithSpread(makeConstraint()), pods: [boundPod('a1')], want: 'b1' },
+const filterCases: readonly (Partial<ClusterOptions> & { title: string; incomingPod: Pod; expected: string })[] = [
+  { title: 'the emptier zone', incomingPod: podWithSpread(makeConstraint()), pods: [boundPod('a1')], expected: 'b1' },
   {
     title: 'even zones, either of them',
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1'), boundPod('b1')],
-    want: 'a2',
+    expected: 'a2',
   },
   {
     title: 'a larger skew is allowed',
     incomingPod: podWithSpread(
-      makeConstraint({ maxSkew: 2, topologyKey: zone }),
+      makeConstraint({ maxSkew: 2, topologyKey: zoneLabel }),
       makeConstraint({ topologyKey: hostnameLabel }),
     ),
     pods: [boundPod('a1'), boundPod('b1')],
-    want: 'a2',
+    expected: 'a2',
   },
   {
     title: 'by host',
     incomingPod: podWithSpread(makeConstraint({ topologyKey: hostnameLabel })),
     pods: [boundPod('a1'), boundPod('b1')],
-    want: 'a2',
+    expected: 'a2',
   },
   {
     title: 'no place keeps the skew',
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1')],
-    nodes: [nodes[0] ?? node('x'), node('b1', { labels: { [zone]: 'b' }, cpu: '0', pods: '0' })],
-    want: "0/2 nodes are available: 1 Too many pods, 1 node(s) didn't match pod topology spread constraints.",
+    nodes: [nodes[0] ?? node('x'), node('b1', { labels: { [zoneLabel]: 'b' }, cpu: '0', pods: '0' })],
+    expected: "0/2 nodes are available: 1 Too many pods, 1 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'a node without the label',
     incomingPod: podWithSpread(makeConstraint({ topologyKey: 'rack' })),
-    want: "0/3 nodes are available: 3 node(s) didn't match pod topology spread constraints (missing required label).",
+    expected: "0/3 nodes are available: 3 node(s) didn't match pod topology spread constraints (missing required label).",
   },
   {
     title: 'nodes without the label are no domain',
     incomingPod: podWithSpread(makeConstraint()),
     nodes: [...nodes, node('c')],
     pods: [boundPod('a1'), boundPod('b1')],
-    want: 'a2',
+    expected: 'a2',
   },
   {
     title: 'pods of other namespaces do not count',
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('b1', { app: 'a' }, { namespace: 'other' })],
-    want: 'a1',
+    expected: 'a1',
   },
   {
     title: 'terminating pods do not count',
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1'), boundPod('b1', { app: 'a' }, { deleting: true })],
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'other pods do not count',
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1', { app: 'b' }), boundPod('b1')],
-    want: 'a2',
+    expected: 'a2',
   },
   {
     title: 'a pod that does not select itself',
     incomingPod: { ...podWithSpread(makeConstraint()), metadata: { name: 'p', namespace: 'default', labels: {} } },
     pods: [boundPod('a1')],
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'minDomains: too few domains count as an empty one',
     incomingPod: podWithSpread(makeConstraint({ minDomains: 3 })),
     pods: [boundPod('a1'), boundPod('b1')],
-    want: skewMessage(3),
+    expected: skewMessage(3),
   },
   {
     title: 'minDomains: enough domains',
     incomingPod: podWithSpread(makeConstraint({ minDomains: 2 })),
     pods: [boundPod('a1'), boundPod('b1')],
-    want: 'a2',
+    expected: 'a2',
   },
   {
     title: 'nodeAffinityPolicy Honor: domains it may not use do not count',
@@ -135,7 +135,7 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
       spec: { ...podWithSpread(makeConstraint()).spec, containers: [], ...inZoneA },
     },
     pods: [boundPod('a1')],
-    want: 'a2',
+    expected: 'a2',
   },
   {
     title: 'nodeAffinityPolicy Ignore: domains that the pod may not use count',
@@ -148,21 +148,21 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
       },
     },
     pods: [boundPod('a1')],
-    want: "0/3 nodes are available: 1 node(s) didn't match Pod's node affinity/selector, 2 node(s) didn't match pod topology spread constraints.",
+    expected: "0/3 nodes are available: 1 node(s) didn't match Pod's node affinity/selector, 2 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'nodeTaintsPolicy Ignore: a tainted domain counts',
     incomingPod: podWithSpread(makeConstraint()),
-    nodes: [...nodes, taintedC],
+    nodes: [...nodes, taintedNodeInZoneC],
     pods: [boundPod('a1'), boundPod('b1')],
-    want: "0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 node(s) didn't match pod topology spread constraints.",
+    expected: "0/4 nodes are available: 1 node(s) had untolerated taint(s), 3 node(s) didn't match pod topology spread constraints.",
   },
   {
     title: 'nodeTaintsPolicy Honor: a tainted domain does not count',
     incomingPod: podWithSpread(makeConstraint({ nodeTaintsPolicy: 'Honor' })),
-    nodes: [...nodes, taintedC],
+    nodes: [...nodes, taintedNodeInZoneC],
     pods: [boundPod('a1'), boundPod('b1')],
-    want: 'a2',
+    expected: 'a2',
   },
   {
     title: 'matchLabelKeys: only the same revision counts',
@@ -171,21 +171,21 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
       metadata: { name: 'p', namespace: 'default', labels: { app: 'a', rev: '2' } },
     },
     pods: [boundPod('b1', { app: 'a', rev: '1' }), boundPod('a1', { app: 'a', rev: '2' })],
-    want: 'b1',
+    expected: 'b1',
   },
   {
     title: 'two constraints must both hold',
     incomingPod: podWithSpread(makeConstraint(), makeConstraint({ topologyKey: hostnameLabel })),
     pods: [boundPod('b1')],
-    want: 'a1',
+    expected: 'a1',
   },
 ];
 
-for (const { title, incomingPod, want, ...shape } of filterCases) {
-  t.test(title, async (t) => t.equal(outcomeOf(createCluster({ nodes, ...shape }).schedule(incomingPod)), want));
+for (const { title, incomingPod, expected, ...options } of filterCases) {
+  t.test(title, async (t) => t.equal(outcomeOf(createCluster({ nodes, ...options }).schedule(incomingPod)), expected));
 }
 
-const soft = (overrides: Partial<TopologySpreadConstraint> = {}) =>
+const softConstraint = (overrides: Partial<TopologySpreadConstraint> = {}) =>
   makeConstraint({ whenUnsatisfiable: 'ScheduleAnyway', ...overrides });
 const services = listerOf<Service>([
   {
@@ -212,49 +212,49 @@ const podWithoutConstraints = makePod('p', { labels: { app: 'a' } });
 const scoreCases: readonly (Partial<ClusterOptions> & {
   title: string;
   incomingPod: Pod;
-  want: Record<string, number> | undefined;
+  expected: Record<string, number> | undefined;
 })[] = [
-  { title: 'no pods: equal scores', incomingPod: podWithSpread(soft()), want: { a1: 100, a2: 100, b1: 100 } },
+  { title: 'no pods: equal scores', incomingPod: podWithSpread(softConstraint()), expected: { a1: 100, a2: 100, b1: 100 } },
   // Zone a has two pods, so its raw score is round(2 * ln 4) = 3, and that of zone b is 0. Normalization
   // inverts the order.
   {
     title: 'fewer is better',
-    incomingPod: podWithSpread(soft()),
+    incomingPod: podWithSpread(softConstraint()),
     pods: [boundPod('a1'), boundPod('a2')],
-    want: { a1: 0, a2: 0, b1: 100 },
+    expected: { a1: 0, a2: 0, b1: 100 },
   },
   {
     title: 'by host',
-    incomingPod: podWithSpread(soft({ topologyKey: hostnameLabel })),
+    incomingPod: podWithSpread(softConstraint({ topologyKey: hostnameLabel })),
     pods: [boundPod('a1'), boundPod('a1'), boundPod('a2')],
-    want: { a1: 0, a2: 33, b1: 100 },
+    expected: { a1: 0, a2: 33, b1: 100 },
   },
   {
     title: 'a larger maxSkew reduces the difference',
-    incomingPod: podWithSpread(soft({ maxSkew: 5 })),
+    incomingPod: podWithSpread(softConstraint({ maxSkew: 5 })),
     pods: [boundPod('a1')],
-    want: { a1: 80, a2: 80, b1: 100 },
+    expected: { a1: 80, a2: 80, b1: 100 },
   },
   {
     title: 'a node without the label gets nothing',
-    incomingPod: podWithSpread(soft()),
+    incomingPod: podWithSpread(softConstraint()),
     nodes: [...nodes, node('c')],
     pods: [boundPod('a1')],
-    want: { a1: 0, a2: 0, b1: 100, c: 0 },
+    expected: { a1: 0, a2: 0, b1: 100, c: 0 },
   },
   {
     title: 'defaults: pods of a Service',
     incomingPod: podWithoutConstraints,
     listers: { services },
     pods: [boundPod('a1')],
-    want: { a1: 66, a2: 88, b1: 100 },
+    expected: { a1: 66, a2: 88, b1: 100 },
   },
   {
     title: 'defaults: pods of a ReplicaSet',
     incomingPod: makePod('p', { labels: { app: 'a' }, owner: { kind: 'ReplicaSet', name: 'rs' } }),
     listers: { replicaSets },
     pods: [boundPod('a1')],
-    want: { a1: 66, a2: 88, b1: 100 },
+    expected: { a1: 66, a2: 88, b1: 100 },
   },
   {
     title: 'defaults: a cluster without zones is spread over hosts',
@@ -262,23 +262,23 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
     listers: { services },
     nodes: [node('x'), node('y')],
     pods: [boundPod('x')],
-    want: { x: 66, y: 100 },
+    expected: { x: 66, y: 100 },
   },
-  { title: 'defaults: a bare pod', incomingPod: podWithoutConstraints, pods: [boundPod('a1')], want: undefined },
+  { title: 'defaults: a bare pod', incomingPod: podWithoutConstraints, pods: [boundPod('a1')], expected: undefined },
   {
     title: 'defaults: none when the pod has its own',
     incomingPod: podWithSpread(makeConstraint({ maxSkew: 9 })),
     listers: { services },
-    want: undefined,
+    expected: undefined,
   },
   {
     title: 'defaults of the profile',
     incomingPod: podWithoutConstraints,
     listers: { services },
     pods: [boundPod('a1')],
-    want: { a1: 0, a2: 0, b1: 100 },
+    expected: { a1: 0, a2: 0, b1: 100 },
     config: configWithArgs(
-      `{ defaultingType: List, defaultConstraints: [{ maxSkew: 1, topologyKey: ${zone}, whenUnsatisfiable: ScheduleAnyway }] }`,
+      `{ defaultingType: List, defaultConstraints: [{ maxSkew: 1, topologyKey: ${zoneLabel}, whenUnsatisfiable: ScheduleAnyway }] }`,
     ),
   },
   {
@@ -286,13 +286,13 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
     incomingPod: podWithoutConstraints,
     listers: { services },
     pods: [boundPod('a1')],
-    want: undefined,
+    expected: undefined,
     config: configWithArgs('{ defaultingType: List }'),
   },
 ];
 
-for (const { title, incomingPod, want, ...shape } of scoreCases) {
+for (const { title, incomingPod, expected, ...options } of scoreCases) {
   t.test(`score: ${title}`, async (t) =>
-    t.strictSame(scoresOf(createCluster({ nodes, ...shape }).schedule(incomingPod), 'PodTopologySpread'), want),
+    t.strictSame(scoresOf(createCluster({ nodes, ...options }).schedule(incomingPod), 'PodTopologySpread'), expected),
   );
 }

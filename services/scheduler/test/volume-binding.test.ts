@@ -13,7 +13,7 @@ import {
   pinnedToNode,
   podWithPvcs,
   storageClasses,
-  volume,
+  makePv,
 } from './volume-objects.js';
 
 const dynamicPvc = makePvc('data', { storageClassName: 'made' });
@@ -73,7 +73,7 @@ t.test('the smallest PVC gets the smallest volume', async (t) => {
   ];
   const { writes, bind, reserve } = reserveNodeA(
     claims,
-    ['3Gi', '2Gi', '9Gi'].map((storage) => volume(storage, { capacity: { storage } })),
+    ['3Gi', '2Gi', '9Gi'].map((storage) => makePv(storage, { capacity: { storage } })),
   );
   t.ok(reserve('a'), 'the same PVCs may use their reservation again');
   await bind();
@@ -100,7 +100,7 @@ t.test('the wait for a volume ends as soon as its outcome is known', async (t) =
   for (const [change, expected] of cases) {
     const { state, writes, bind } = reserveNodeA(
       [pvcWithSelectedNode],
-      [volume('near', pinnedToNode('a')), volume('far', pinnedToNode('b'))],
+      [makePv('near', pinnedToNode('a')), makePv('far', pinnedToNode('b'))],
     );
     state.onPoll = () => change(state);
     t.match(await bind(), expected);

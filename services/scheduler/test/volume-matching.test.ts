@@ -3,7 +3,7 @@
 
 import type { CSIStorageCapacity, PersistentVolume, Volume } from '@kubelab/api';
 import t from 'tap';
-import { createCluster, feasibleNodes, listerOf, node, outcomeOf, makePod, zone } from './support.js';
+import { createCluster, feasibleNodes, listerOf, node, outcomeOf, makePod, zoneLabel } from './support.js';
 import {
   boundPvc,
   makePvc,
@@ -15,8 +15,8 @@ import {
   podWithPvcs,
   storageClass,
   storageClasses,
-  user,
-  volume,
+  boundPodWithPvcs,
+  makePv,
 } from './volume-objects.js';
 
 const baseObject = <Kind extends string>(kind: Kind, name: string) => ({
@@ -27,7 +27,7 @@ const baseObject = <Kind extends string>(kind: Kind, name: string) => ({
 
 t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it', async (t) => {
   const fastVolume = (spec: PersistentVolume['spec'] = {}) =>
-    volume('v', { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'], ...spec }, { disk: 'fast' });
+    makePv('v', { accessModes: ['ReadWriteOnce', 'ReadOnlyMany'], ...spec }, { disk: 'fast' });
   const dataPvc = makePvc('data', {
     accessModes: ['ReadWriteOnce', 'ReadOnlyMany'],
     selector: { matchLabels: { disk: 'fast' } },
@@ -46,7 +46,7 @@ t.test('a PVC matches a suitable available PV, or the PV that is pre-bound to it
     ['for another namespace', [fastVolume({ claimRef: { name: 'data', namespace: 'other' } })], ''],
     [
       'for this claim, beside a free one',
-      [fastVolume(), volume('own', { claimRef: metadataFor('data'), ...pinnedToNode('b') })],
+      [fastVolume(), makePv('own', { claimRef: metadataFor('data'), ...pinnedToNode('b') })],
       'b',
     ],
   ];
@@ -66,7 +66,7 @@ t.test('a PVC that names a volume counts as bound only once the binding is marke
   const listers = {
     storageClasses,
     claims: listerOf(claims),
-    volumes: listerOf([volume('v', { storageClassName: 'x', ...pinnedToNode('b') })]),
+    volumes: listerOf([makePv('v', { storageClassName: 'x', ...pinnedToNode('b') })]),
   };
   const { schedule } = createCluster({ nodes, listers });
   t.equal(outcomeOf(schedule(podWithPvcs('done'))), 'b');
@@ -100,7 +100,7 @@ t.test('a volume is provisioned where its driver reports enough capacity (KEP-14
     ...baseObject('CSIStorageCapacity', 'b'),
     storageClassName: 'made',
     capacity: '1Gi',
-    nodeTopology: { matchLabels: { [zone]: 'b' } },
+    nodeTopology: { matchLabels: { [zoneLabel]: 'b' } },
   };
   const cases: [Partial<CSIStorageCapacity>, string][] = [
     [{}, 'b'],
@@ -135,7 +135,7 @@ t.test("a node's limit counts attached volumes, and those that will be provision
       boundPvc('attached', 'v'),
       boundPvc('plain', 'w'),
     ]),
-    volumes: listerOf([volume('v', csiSource('1')), volume('w')]),
+    volumes: listerOf([makePv('v', csiSource('1')), makePv('w')]),
     csiNodes: listerOf([csiNode('a', 1), csiNode('b', 1)]),
     volumeAttachments: listerOf(
       [spec, { ...spec, source: {} }].map((spec) => ({ spec, ...baseObject('VolumeAttachment', 'v') })),
@@ -158,7 +158,7 @@ t.test('pods on a node share a disk only if both are read-only, and never share 
   ];
   for (const [makeDisk, nodesIfBothReadOnly] of diskKinds) {
     const pods = [
-      user('idle', 'a'),
+      boundPodWithPvcs('idle', 'a'),
       makePod('x', { on: 'a', volumes: [makeDisk('read', true), makeDisk('written', false)] }),
     ];
     const podDisks = [makeDisk('read', true), makeDisk('read', false), makeDisk('written', true), makeDisk('free', false)];
@@ -175,8 +175,8 @@ t.test(
   'all zone labels of a volume must match, including deprecated ones, unless the node has none',
   async (t) => {
     const region = { 'topology.kubernetes.io/region': 'r' };
-    const volumes = listerOf([volume('v', {}, { 'failure-domain.beta.kubernetes.io/zone': 'a', ...region })]);
-    const extraNodes = [node('c', { labels: { [zone]: 'a', ...region } }), node('d')];
+    const volumes = listerOf([makePv('v', {}, { 'failure-domain.beta.kubernetes.io/zone': 'a', ...region })]);
+    const extraNodes = [node('c', { labels: { [zoneLabel]: 'a', ...region } }), node('d')];
     const testCluster = createCluster({
       nodes: [...nodes, ...extraNodes],
       listers: { volumes, claims: listerOf([boundPvc('data', 'v')]) },

@@ -1,7 +1,7 @@
 // Builders of PVCs, PVs and other storage objects for the scheduler's volume tests.
 
 import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod, StorageClass } from '@kubelab/api';
-import { listerOf, node, makePod, zone } from './support.js';
+import { listerOf, node, makePod, zoneLabel } from './support.js';
 
 export const metadataFor = (name: string) => ({ name, namespace: 'default', uid: `uid-${name}` });
 export const makePvc = (
@@ -25,7 +25,7 @@ export const boundPvc = (
   volumeName: string,
   overrides: NonNullable<PersistentVolumeClaim['spec']> = {},
 ) => makePvc(name, { volumeName, ...overrides }, { status: { phase: 'Bound' } });
-export const volume = (
+export const makePv = (
   name: string,
   overrides: NonNullable<PersistentVolume['spec']> = {},
   labels: Record<string, string> = {},
@@ -65,16 +65,16 @@ export const storageClasses = listerOf([
   storageClass('late', 'kubernetes.io/no-provisioner'),
   storageClass('made', 'kubelab.dev/local'),
   storageClass('zonal', 'kubelab.dev/local', {
-    allowedTopologies: [{ matchLabelExpressions: [{ key: zone, values: ['b'] }] }],
+    allowedTopologies: [{ matchLabelExpressions: [{ key: zoneLabel, values: ['b'] }] }],
   }),
   storageClass('now', 'kubelab.dev/local', { volumeBindingMode: 'Immediate' }),
 ]);
-export const nodes = [node('a', { labels: { [zone]: 'a' } }), node('b', { labels: { [zone]: 'b' } })];
+export const nodes = [node('a', { labels: { [zoneLabel]: 'a' } }), node('b', { labels: { [zoneLabel]: 'b' } })];
 export const podWithPvcs = (...pvcNames: string[]) =>
   makePod('p', {
     volumes: pvcNames.map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } })),
   });
-export const user = (name: string, nodeName: string, ...pvcNames: string[]): Pod => ({
+export const boundPodWithPvcs = (name: string, nodeName: string, ...pvcNames: string[]): Pod => ({
   ...podWithPvcs(...pvcNames),
   metadata: metadataFor(name),
   spec: { ...podWithPvcs(...pvcNames).spec, containers: [], nodeName },

@@ -4,7 +4,7 @@ import type { CSINode, PersistentVolume, PersistentVolumeClaim, Pod } from '@kub
 import t from 'tap';
 import type { Handle } from '../src/framework/contract.js';
 import { createPodInfo } from '../src/framework/pod-info.js';
-import { type ClusterOptions, createCluster, listerOf, outcomeOf, makePod, zone } from './support.js';
+import { type ClusterOptions, createCluster, listerOf, outcomeOf, makePod, zoneLabel } from './support.js';
 import {
   boundPvc,
   makePvc,
@@ -16,8 +16,8 @@ import {
   pinnedToNode,
   podWithPvcs,
   storageClasses,
-  user,
-  volume,
+  boundPodWithPvcs,
+  makePv,
 } from './volume-objects.js';
 
 interface Case extends Partial<ClusterOptions> {
@@ -25,7 +25,7 @@ interface Case extends Partial<ClusterOptions> {
   /** The pod to schedule. */
   readonly incomingPod: Pod;
   /** The expected node name or failure message. */
-  readonly want: string;
+  readonly expected: string;
   readonly claims?: readonly PersistentVolumeClaim[];
   readonly volumes?: readonly PersistentVolume[];
   readonly csiNodes?: readonly CSINode[];
@@ -35,123 +35,123 @@ const cases: readonly Case[] = [
   {
     title: 'a claim that is not there',
     incomingPod: podWithPvcs('data'),
-    want: noNodesMessage('persistentvolumeclaim "data" not found'),
+    expected: noNodesMessage('persistentvolumeclaim "data" not found'),
   },
   {
     title: 'an ephemeral claim that is not made yet',
     incomingPod: makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] }),
-    want: noNodesMessage('waiting for ephemeral volume controller to create the persistentvolumeclaim "p-v"'),
+    expected: noNodesMessage('waiting for ephemeral volume controller to create the persistentvolumeclaim "p-v"'),
   },
   {
     title: 'a claim that is lost',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { volumeName: 'v' }, { status: { phase: 'Lost' } })],
-    want: noNodesMessage('persistentvolumeclaim "data" bound to non-existent persistentvolume "v"'),
+    expected: noNodesMessage('persistentvolumeclaim "data" bound to non-existent persistentvolume "v"'),
   },
   {
     title: 'a claim that is being deleted',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', {}, { metadata: { ...metadataFor('data'), deletionTimestamp: 'now' } })],
-    want: noNodesMessage('persistentvolumeclaim "data" is being deleted'),
+    expected: noNodesMessage('persistentvolumeclaim "data" is being deleted'),
   },
   {
     title: 'an unbound claim that does not wait for its pod',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { storageClassName: 'now' })],
-    want: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
+    expected: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
     title: 'an unbound claim of no class',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { storageClassName: '' })],
-    want: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
+    expected: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
     title: 'a bound volume determines the node',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
-    volumes: [volume('v', pinnedToNode('b'))],
-    want: 'b',
+    volumes: [makePv('v', pinnedToNode('b'))],
+    expected: 'b',
   },
   {
     title: 'a bound volume that no node reaches',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
-    volumes: [volume('v', pinnedToNode('x'))],
-    want: noNodesMessage("2 node(s) didn't match PersistentVolume's node affinity"),
+    volumes: [makePv('v', pinnedToNode('x'))],
+    expected: noNodesMessage("2 node(s) didn't match PersistentVolume's node affinity"),
   },
   {
     title: 'a bound volume that is not there',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
-    want: noNodesMessage('persistentvolume "v" not found'),
+    expected: noNodesMessage('persistentvolume "v" not found'),
   },
   {
     title: 'WaitForFirstConsumer: the node with a volume',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
-    volumes: [volume('v', pinnedToNode('b'))],
-    want: 'b',
+    volumes: [makePv('v', pinnedToNode('b'))],
+    expected: 'b',
   },
   {
     title: 'WaitForFirstConsumer: no volume anywhere',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
-    want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
+    expected: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that is too small',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { resources: { requests: { storage: '2Gi' } } })],
-    volumes: [volume('v')],
-    want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
+    volumes: [makePv('v')],
+    expected: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume of another class',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
-    volumes: [volume('v', { storageClassName: 'x' })],
-    want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
+    volumes: [makePv('v', { storageClassName: 'x' })],
+    expected: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume without the access mode',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { accessModes: ['ReadWriteMany'] })],
-    volumes: [volume('v')],
-    want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
+    volumes: [makePv('v')],
+    expected: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that is promised to another claim',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
-    volumes: [volume('v', { claimRef: { name: 'other', namespace: 'default' } })],
-    want: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
+    volumes: [makePv('v', { claimRef: { name: 'other', namespace: 'default' } })],
+    expected: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
     title: 'a volume that names the claim',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
-    volumes: [volume('v', { ...pinnedToNode('b'), claimRef: { name: 'data', namespace: 'default' } })],
-    want: 'b',
+    volumes: [makePv('v', { ...pinnedToNode('b'), claimRef: { name: 'data', namespace: 'default' } })],
+    expected: 'b',
   },
   {
     title: 'two claims want two volumes',
     incomingPod: podWithPvcs('x', 'y'),
     claims: [makePvc('x'), makePvc('y')],
-    volumes: [volume('v1', pinnedToNode('a')), volume('v2', pinnedToNode('b')), volume('v3', pinnedToNode('b'))],
-    want: 'b',
+    volumes: [makePv('v1', pinnedToNode('a')), makePv('v2', pinnedToNode('b')), makePv('v3', pinnedToNode('b'))],
+    expected: 'b',
   },
   {
     title: 'a claim that is provisioned fits anywhere',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { storageClassName: 'made' })],
-    want: 'a',
+    expected: 'a',
   },
   {
     title: 'allowedTopologies',
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { storageClassName: 'zonal' })],
-    want: 'b',
+    expected: 'b',
   },
   {
     title: 'a node was selected before',
@@ -163,36 +163,36 @@ const cases: readonly Case[] = [
         { metadata: { ...metadataFor('data'), annotations: { 'volume.kubernetes.io/selected-node': 'b' } } },
       ),
     ],
-    want: 'b',
+    expected: 'b',
   },
   {
     title: 'zone labels of a bound volume',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
-    volumes: [volume('v', {}, { [zone]: 'b' })],
-    want: 'b',
+    volumes: [makePv('v', {}, { [zoneLabel]: 'b' })],
+    expected: 'b',
   },
   {
     title: 'zone labels that no node has',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
-    volumes: [volume('v', {}, { [zone]: 'c' })],
-    want: noNodesMessage('2 node(s) had no available volume zone'),
+    volumes: [makePv('v', {}, { [zoneLabel]: 'c' })],
+    expected: noNodesMessage('2 node(s) had no available volume zone'),
   },
   {
     title: 'several zones in one label',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
-    volumes: [volume('v', {}, { [zone]: 'b__c' })],
-    want: 'b',
+    volumes: [makePv('v', {}, { [zoneLabel]: 'b__c' })],
+    expected: 'b',
   },
   {
     title: 'ReadWriteOncePod in use',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v', { accessModes: ['ReadWriteOncePod'] })],
-    volumes: [volume('v')],
-    pods: [user('x', 'a', 'data')],
-    want: noNodesMessage(
+    volumes: [makePv('v')],
+    pods: [boundPodWithPvcs('x', 'a', 'data')],
+    expected: noNodesMessage(
       '2 node(s) unavailable due to PersistentVolumeClaim with ReadWriteOncePod access mode already in-use by another pod',
     ),
   },
@@ -200,15 +200,15 @@ const cases: readonly Case[] = [
     title: 'ReadWriteOnce may be shared',
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
-    volumes: [volume('v', pinnedToNode('a'))],
-    pods: [user('x', 'a', 'data')],
-    want: 'a',
+    volumes: [makePv('v', pinnedToNode('a'))],
+    pods: [boundPodWithPvcs('x', 'a', 'data')],
+    expected: 'a',
   },
   {
     title: 'a disk that cannot be shared',
     incomingPod: makePod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] }),
     pods: [makePod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd' } }] })],
-    want: 'b',
+    expected: 'b',
   },
   {
     title: 'a disk that both only read',
@@ -217,34 +217,34 @@ const cases: readonly Case[] = [
     pods: [
       makePod('x', { on: 'a', volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
     ],
-    want: 'a',
+    expected: 'a',
   },
   {
     title: 'a node at its volume limit is rejected',
     incomingPod: podWithPvcs('y'),
     claims: [boundPvc('x', 'v1'), boundPvc('y', 'v2')],
-    volumes: [volume('v1', csiSource('1')), volume('v2', csiSource('2'))],
+    volumes: [makePv('v1', csiSource('1')), makePv('v2', csiSource('2'))],
     csiNodes: [csiNode('a', 1), csiNode('b', 1)],
-    pods: [user('x', 'a', 'x')],
-    want: 'b',
+    pods: [boundPodWithPvcs('x', 'a', 'x')],
+    expected: 'b',
   },
   {
     title: 'a volume attached already counts once',
     incomingPod: podWithPvcs('x'),
     nodes: nodes.slice(0, 1),
     claims: [boundPvc('x', 'v1')],
-    volumes: [volume('v1', csiSource('1'))],
+    volumes: [makePv('v1', csiSource('1'))],
     csiNodes: [csiNode('a', 1)],
-    pods: [user('x', 'a', 'x')],
-    want: 'a',
+    pods: [boundPodWithPvcs('x', 'a', 'x')],
+    expected: 'a',
   },
   {
     title: 'all nodes are at their volume limit',
     incomingPod: podWithPvcs('y'),
     claims: [boundPvc('y', 'v2')],
-    volumes: [volume('v2', csiSource('2'))],
+    volumes: [makePv('v2', csiSource('2'))],
     csiNodes: [csiNode('a', 0), csiNode('b', 0)],
-    want: noNodesMessage('2 node(s) exceed max volume count'),
+    expected: noNodesMessage('2 node(s) exceed max volume count'),
   },
 ];
 
@@ -259,17 +259,17 @@ const makeListers = ({
   storageClasses,
 });
 
-for (const { title, incomingPod, want, claims = [], volumes = [], csiNodes = [], ...shape } of cases) {
+for (const { title, incomingPod, expected, claims = [], volumes = [], csiNodes = [], ...options } of cases) {
   t.test(title, async (t) => {
-    const testCluster = createCluster({ nodes, ...shape, listers: makeListers({ claims, volumes, csiNodes }) });
-    t.equal(outcomeOf(testCluster.schedule(incomingPod)), want);
+    const testCluster = createCluster({ nodes, ...options, listers: makeListers({ claims, volumes, csiNodes }) });
+    t.equal(outcomeOf(testCluster.schedule(incomingPod)), expected);
   });
 }
 
 t.test('a volume that is reserved for one pod is not used for the next one', async (t) => {
   const testCluster = createCluster({
     nodes,
-    listers: makeListers({ claims: [makePvc('x'), makePvc('y')], volumes: [volume('v', pinnedToNode('b'))] }),
+    listers: makeListers({ claims: [makePvc('x'), makePvc('y')], volumes: [makePv('v', pinnedToNode('b'))] }),
   });
   const [plugin] = testCluster.profile.plugins.reserve;
   const info = createPodInfo(podWithPvcs('x'));

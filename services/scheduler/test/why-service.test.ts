@@ -24,7 +24,7 @@ const makeDecision = (podKey: string): DecisionRecord => ({
   refused: [],
   scores: [],
 });
-const serviceOf = (isLeader: boolean) =>
+const createService = (isLeader: boolean) =>
   whyService({
     isLeader,
     synced: true,
@@ -43,10 +43,10 @@ const context = {
   signal: new AbortController().signal,
 };
 const callMethod = async (method: string, head: unknown, isLeader = true) =>
-  (await serviceOf(isLeader).unary?.[method]?.({ head, payload: noBytes }, context))?.head;
+  (await createService(isLeader).unary?.[method]?.({ head, payload: noBytes }, context))?.head;
 
 t.test('operators have access, components and users do not', async (t) => {
-  const { authorize } = serviceOf(true);
+  const { authorize } = createService(true);
   t.doesNotThrow(() =>
     authorize?.({ commonName: 'admin', organizations: ['kubelab:operators'] }, 'debug.decisions'),
   );

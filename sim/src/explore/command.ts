@@ -50,12 +50,12 @@ function formatResult(
   bounds: Bounds,
   { states, transitions, depth, complete, violation }: Exploration,
 ): string[] {
-  const size = `${states} states, ${transitions} steps between them, runs of up to ${depth} steps`;
+  const sizeText = `${states} states, ${transitions} steps between them, runs of up to ${depth} steps`;
   if (violation !== undefined)
     return [
-      `${formatBounds(bounds)}: violated (${size})`,
+      `${formatBounds(bounds)}: violated (${sizeText})`,
       ...violation.story.map((line) => `  ${line}`),
       violation.message,
     ];
-  return [`${formatBounds(bounds)}: ${complete ? 'every run looked at' : 'not all runs looked at'}; ${size}`];
+  return [`${formatBounds(bounds)}: ${complete ? 'every run looked at' : 'not all runs looked at'}; ${sizeText}`];
 }

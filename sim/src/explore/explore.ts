@@ -38,12 +38,12 @@ interface SearchNode {
  */
 export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
   const { statesMax, progress } = options;
-  const visited = new Set<string>([stateHashOf(new RaftGroup(bounds, options))]);
+  const visitedStates = new Set<string>([stateHashOf(new RaftGroup(bounds, options))]);
   let frontier: SearchNode[] = [{ parent: undefined, action: undefined }];
   let transitions = 0;
   let depth = 0;
   const buildResult = (violation: Exploration['violation'], complete: boolean) => {
-    return { states: visited.size, transitions, depth, complete, violation };
+    return { states: visitedStates.size, transitions, depth, complete, violation };
   };
   while (frontier.length > 0) {
     const nextFrontier: SearchNode[] = [];
@@ -59,14 +59,14 @@ export function explore(bounds: Bounds, options: ExploreOptions): Exploration {
         if (failure !== undefined)
           return buildResult({ ...failure, story: timelineOf(bounds, options, [...steps, action]) }, false);
         const key = stateHashOf(group);
-        if (visited.has(key)) continue;
-        visited.add(key);
+        if (visitedStates.has(key)) continue;
+        visitedStates.add(key);
         nextFrontier.push({ parent: node, action });
-        if (visited.size >= statesMax) return buildResult(undefined, false);
+        if (visitedStates.size >= statesMax) return buildResult(undefined, false);
       }
     }
     if (nextFrontier.length > 0) depth += 1;
-    progress?.(visited.size, depth);
+    progress?.(visitedStates.size, depth);
     frontier = nextFrontier;
   }
   return buildResult(undefined, true);
@@ -87,8 +87,8 @@ function stepsTo(node: SearchNode): Action[] {
   return steps.reverse();
 }
 
-function replay(bounds: Bounds, subject: RaftUnderTest, steps: readonly Action[]): RaftGroup {
-  const group = new RaftGroup(bounds, subject);
+function replay(bounds: Bounds, raftUnderTest: RaftUnderTest, steps: readonly Action[]): RaftGroup {
+  const group = new RaftGroup(bounds, raftUnderTest);
   for (const step of steps) group.apply(step);
   return group;
 }
@@ -105,8 +105,8 @@ function tryApply(group: RaftGroup, action: Action): { property: string; message
 }
 
 /** Returns a readable description of each step. */
-function timelineOf(bounds: Bounds, subject: RaftUnderTest, steps: readonly Action[]): string[] {
-  const group = new RaftGroup(bounds, subject);
+function timelineOf(bounds: Bounds, raftUnderTest: RaftUnderTest, steps: readonly Action[]): string[] {
+  const group = new RaftGroup(bounds, raftUnderTest);
   const timeline: string[] = [];
   for (const step of steps) {
     timeline.push(group.describeAction(step));

@@ -40,10 +40,10 @@ function drawFaultsOf(random: Random, target: string, { all, watchers }: FaultHo
     const otherHosts = all.filter((other) => other !== target);
     return [partitionHost(target, [otherHosts[random.int(otherHosts.length)] ?? ''], direction, drawDurationMs())];
   }
-  const slow = { delayMs: random.next() * 300, jitterMs: random.next() * 600, durationMs: drawDurationMs() };
+  const latency = { delayMs: random.next() * 300, jitterMs: random.next() * 600, durationMs: drawDurationMs() };
   return [
-    { kind: 'link', from: target, to: '*', ...slow },
-    { kind: 'link', from: '*', to: target, ...slow },
+    { kind: 'link', from: target, to: '*', ...latency },
+    { kind: 'link', from: '*', to: target, ...latency },
   ];
 }
 

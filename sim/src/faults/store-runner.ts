@@ -8,7 +8,7 @@ import {
   describeSimulatedFault,
   type LeaderCrash,
   type SimulatedFault,
-  type StoreEntry,
+  type StoreFaultEntry,
 } from './store-schedule.js';
 
 /** The time limit for a series of leader crashes (the fault kind `hunt`), in case no leader is elected. */
@@ -48,7 +48,7 @@ export class FaultRunner {
     this.#admin = admin;
   }
 
-  start(faults: readonly StoreEntry[]): void {
+  start(faults: readonly StoreFaultEntry[]): void {
     for (const fault of faults) this.#simulation.schedule(fault.atMs, () => this.#startFault(fault));
   }
 
@@ -75,7 +75,7 @@ export class FaultRunner {
     });
   }
 
-  #startFault({ id, target, fault }: StoreEntry): void {
+  #startFault({ id, target, fault }: StoreFaultEntry): void {
     const members = this.#store.members();
     const name = target === 'leader' ? this.#store.leader() : members[target ?? 0];
     if (name === undefined) return;
@@ -101,24 +101,24 @@ export class FaultRunner {
    * that their latest entries are not replicated. The members end up with uncommitted entries from different
    * terms, as in figure 8 of the Raft paper.
    */
-  #crashLeaders(strikes: LeaderCrash[]): void {
+  #crashLeaders(crashes: LeaderCrash[]): void {
     if (this.#simulation.nowMs < this.#crashSeriesUntilMs) return;
     this.#crashSeriesUntilMs = this.#simulation.nowMs + crashSeriesMsMax;
     const crashNextLeader = () => {
       if (this.#simulation.nowMs >= this.#crashSeriesUntilMs) return;
       const leader = this.#store.leader();
       if (leader === undefined) return this.#simulation.schedule(leaderPollMs, crashNextLeader);
-      const strike = strikes.shift();
-      if (strike === undefined) {
+      const crash = crashes.shift();
+      if (crash === undefined) {
         this.#crashSeriesUntilMs = 0;
         return undefined;
       }
-      if (strike.cut)
-        this.injector.inject(partitionHost(leader, this.#store.members(), 'both', strike.aliveMs));
-      return this.#simulation.schedule(strike.aliveMs, () => {
+      if (crash.cut)
+        this.injector.inject(partitionHost(leader, this.#store.members(), 'both', crash.aliveMs));
+      return this.#simulation.schedule(crash.aliveMs, () => {
         if (this.#simulation.nowMs >= this.#crashSeriesUntilMs) return;
         this.#store.note(`the hunted ${leader} crashes`);
-        this.injector.inject({ kind: 'kill', target: leader, durationMs: strike.downMs });
+        this.injector.inject({ kind: 'kill', target: leader, durationMs: crash.downMs });
         this.#simulation.schedule(leaderPollMs, crashNextLeader);
       });
     };

@@ -8,7 +8,7 @@ import { type Direction, type HostFault, partitionHost } from './host-fault.js';
  * An entry of a schedule, including all its random parameters. The schedule is drawn from the seed before the
  * run, so that a failing schedule can be shrunk by replaying subsets of its entries.
  */
-export type StoreEntry = { readonly id: number; readonly atMs: number } & TargetedFault;
+export type StoreFaultEntry = { readonly id: number; readonly atMs: number } & TargetedFault;
 
 interface TargetedFault {
   /** A member by its number, or the leader at that time. The fault is skipped if there is no such member. */
@@ -43,28 +43,28 @@ const directions = ['both', 'both', 'both', 'in', 'out'] as const;
  * seed.
  */
 function weightedFaults(random: Random): (readonly [weight: number, draw: () => TargetedFault])[] {
-  const upTo = (max: number) => random.next() * max;
+  const randomUpTo = (max: number) => random.next() * max;
   const randomMember = () => random.int(initialMembers);
-  const drawDurationMs = () => 50 + upTo(1_200);
+  const drawDurationMs = () => 50 + randomUpTo(1_200);
   const drawDirection = () => directions[random.int(directions.length)] ?? 'both';
-  const drawCrash = () => ({ aliveMs: 20 + upTo(130), cut: random.next() < 0.6, downMs: 20 + upTo(250) });
+  const drawCrash = () => ({ aliveMs: 20 + randomUpTo(130), cut: random.next() < 0.6, downMs: 20 + randomUpTo(250) });
   const drawCrashes = () => Array.from({ length: 4 + random.int(leaderCrashesMax - 4) }, drawCrash);
-  const drawLinkRates = () => ({ lossRate: upTo(0.4), duplicateRate: upTo(0.3), reorderRate: upTo(0.5) });
+  const drawLinkRates = () => ({ lossRate: randomUpTo(0.4), duplicateRate: randomUpTo(0.3), reorderRate: randomUpTo(0.5) });
   const drawDiskFault = (): TargetedFault =>
     random.next() < 0.5
       ? { target: randomMember(), fault: { kind: 'failingDisk', durationMs: drawDurationMs() } }
       : faultOn(randomMember(), { kind: 'disk', full: true, durationMs: drawDurationMs() });
   return [
     [2, () => faultOn(randomMember(), { kind: 'kill', durationMs: drawDurationMs() })],
-    [1, () => powerCut(Array.from({ length: 5 }, () => upTo(200)))],
+    [1, () => powerCut(Array.from({ length: 5 }, () => randomUpTo(200)))],
     [1, () => partition(randomMember(), drawDurationMs(), drawDirection())],
-    [1.5, () => partition('leader', 400 + upTo(800), drawDirection())],
-    [1, () => linkNoise(drawDurationMs(), { ...drawLinkRates(), jitterMs: upTo(40) })],
+    [1.5, () => partition('leader', 400 + randomUpTo(800), drawDirection())],
+    [1, () => linkNoise(drawDurationMs(), { ...drawLinkRates(), jitterMs: randomUpTo(40) })],
     [0.7, () => faultOn(randomMember(), { kind: 'pause', durationMs: drawDurationMs() })],
     // The pause is long enough for the other members to elect a new leader.
-    [1, () => pausedLeader({ pausedMs: 500 + upTo(800), cutOffMs: 200 + upTo(400) })],
-    [0.5, () => faultOn('leader', { kind: 'pause', durationMs: 400 + upTo(800) })],
-    [1, () => faultOn(randomMember(), { kind: 'disk', durationMs: drawDurationMs(), fsyncDelayMs: 20 + upTo(300) })],
+    [1, () => pausedLeader({ pausedMs: 500 + randomUpTo(800), cutOffMs: 200 + randomUpTo(400) })],
+    [0.5, () => faultOn('leader', { kind: 'pause', durationMs: 400 + randomUpTo(800) })],
+    [1, () => faultOn(randomMember(), { kind: 'disk', durationMs: drawDurationMs(), fsyncDelayMs: 20 + randomUpTo(300) })],
     [1, drawDiskFault],
     [1, () => ({ fault: { kind: 'hunt', strikes: drawCrashes() } })],
     [1, () => faultOn(randomMember(), { kind: 'clock', skewMs: (random.next() - 0.5) * 120_000 })],
@@ -114,13 +114,13 @@ function pausedLeader({ pausedMs, cutOffMs }: { pausedMs: number; cutOffMs: numb
  * Draws the schedule of a seed up to `untilMs`. Several faults may be active at once. Each run omits some
  * kinds, so that the remaining kinds occur more often (swarm testing, Groce et al. 2012).
  */
-export function drawFaults(random: Random, gapMsMax: number, untilMs: number): StoreEntry[] {
+export function drawFaults(random: Random, gapMsMax: number, untilMs: number): StoreFaultEntry[] {
   const weightedKinds = weightedFaults(random).map(([weight, draw]) => ({
     weight: random.next() < 0.75 ? weight : 0,
     draw,
   }));
   const totalWeight = weightedKinds.reduce((sum, { weight }) => sum + weight, 0);
-  const faults: StoreEntry[] = [];
+  const faults: StoreFaultEntry[] = [];
   for (
     let atMs = 300 + random.next() * 400;
     atMs < untilMs && totalWeight > 0;
@@ -135,8 +135,8 @@ export function drawFaults(random: Random, gapMsMax: number, untilMs: number): S
   }
   // A member with a damaged log stays down, and blocks further changes of the membership. Keep only the last
   // log corruption, which also preserves the quorum.
-  const surplus = faults.filter(({ fault }) => 'kind' in fault && fault.kind === 'rot').slice(0, -1);
-  return faults.filter((entry) => !surplus.includes(entry));
+  const extraCorruptions = faults.filter(({ fault }) => 'kind' in fault && fault.kind === 'rot').slice(0, -1);
+  return faults.filter((entry) => !extraCorruptions.includes(entry));
 }
 
 /** Describes a fault of the member `name` for the timeline. */

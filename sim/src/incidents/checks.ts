@@ -19,7 +19,7 @@ export interface GroundTruth {
   readonly observedEvents: readonly ObservedEvent[];
   readonly electionTimesMs: readonly number[];
   /** The periods during which the client's writes were pending. */
-  readonly waits: readonly Period[];
+  readonly writeWaits: readonly Period[];
   readonly failures: ServiceCaller['failures'];
   /** The incidents as they were reported just before each fault. */
   readonly earlierReports: readonly IncidentSummary[];
@@ -33,7 +33,7 @@ const totalMs = (periods: readonly Period[]) =>
   periods.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
 const overlaps = (a: Period, b: Period) => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
 const affectsApi = ({ victim }: Fault) => /^(etcd-raft|apiserver)/.test(victim);
-const stepKinds = {
+const stepKindByAction = {
   kill: 'component.ended',
   pause: 'component.silent',
   isolate: 'component.silent',
@@ -41,10 +41,10 @@ const stepKinds = {
 };
 
 function isStepOf(fault: Fault, { kind, subject, timeMs }: IncidentStep): boolean {
-  const { action, victim, fromMs, sentMs = fromMs } = fault;
-  const isDuringRequest = sentMs <= timeMs && timeMs <= fromMs;
+  const { action, victim, fromMs, sentAtMs = fromMs } = fault;
+  const isDuringRequest = sentAtMs <= timeMs && timeMs <= fromMs;
   return (
-    kind === stepKinds[action] &&
+    kind === stepKindByAction[action] &&
     subject.endsWith(`/${victim}`) &&
     (isDuringRequest || isNear(timeMs, fromMs, action === 'kill' ? toleranceMs : estimateToleranceMs))
   );
@@ -69,11 +69,11 @@ function* compareOutages(
   reportedPeriods: readonly Period[],
 ): Iterable<string> {
   for (const outage of mergePeriods([...observedPeriods, ...reportedPeriods], 0)) {
-    const [seenMs = 0, reportedMs = 0] = [observedPeriods, reportedPeriods].map((list) =>
+    const [observedMs = 0, reportedMs = 0] = [observedPeriods, reportedPeriods].map((list) =>
       totalMs(list.filter((period) => overlaps(period, outage))),
     );
-    if (!isNear(seenMs, reportedMs))
-      yield `${label} at ${new Date(outage.fromMs).toISOString()}: the client saw ${Math.round(seenMs)} ms, the stories tell ${Math.round(reportedMs)} ms`;
+    if (!isNear(observedMs, reportedMs))
+      yield `${label} at ${new Date(outage.fromMs).toISOString()}: the client saw ${Math.round(observedMs)} ms, the stories tell ${Math.round(reportedMs)} ms`;
   }
 }
 
@@ -93,7 +93,7 @@ function* checkOneIncidentPerFault({ faults }: GroundTruth, incidents: readonly 
 }
 
 /** Each reported step must have happened, and elections and a lost quorum must be reported. */
-function* trueSteps(
+function* checkStepsHappened(
   { faults, observedEvents, electionTimesMs }: GroundTruth,
   incidents: readonly Incident[],
 ): Iterable<string> {
@@ -140,9 +140,9 @@ function* trueSteps(
 }
 
 /** The reported write outages must match those that the client saw. */
-function* toldWrites({ faults, waits }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
+function* checkWriteOutages({ faults, writeWaits }: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   const reportedOutages = ({ effect }: Incident) => (effect?.noWrites ?? []).map(toPeriod);
-  yield* compareOutages('writes', waits, incidents.flatMap(reportedOutages));
+  yield* compareOutages('writes', writeWaits, incidents.flatMap(reportedOutages));
   for (const incident of incidents) {
     const apiFaults = faults.filter((fault) => affectsApi(fault) && reportsFault(incident, fault));
     for (const { fromMs } of reportedOutages(incident))
@@ -164,7 +164,7 @@ function failingPeriods({ failures }: GroundTruth, service: string): Period[] {
 }
 
 /** The reported connection failures must match those that the client saw. */
-function* toldConnections(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
+function* checkConnectionFailures(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   const effects = incidents.flatMap(({ effect }) => effect?.services ?? []);
   const serviceNames = [...truth.failures, ...effects].map(({ service }) => service.replace('default/', ''));
   for (const name of new Set(serviceNames)) {
@@ -181,7 +181,7 @@ function* toldConnections(truth: GroundTruth, incidents: readonly Incident[]): I
 }
 
 /** The reported recovery time must be the end of an outage, and must not change later. */
-function* workedAgain(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
+function* checkRecoveryTime(truth: GroundTruth, incidents: readonly Incident[]): Iterable<string> {
   for (const { id, title, effect, recoveredMs = 0 } of incidents) {
     const earlierReport = truth.earlierReports.find((reported) => reported.id === id && reported.recoveredMs !== undefined);
     if (earlierReport !== undefined && !isNear(earlierReport.recoveredMs ?? 0, recoveredMs))
@@ -189,7 +189,7 @@ function* workedAgain(truth: GroundTruth, incidents: readonly Incident[]): Itera
     const outages = [
       ...(effect?.noWrites ?? [])
         .map(toPeriod)
-        .flatMap((reported) => [reported, ...truth.waits.filter((wait) => overlaps(wait, reported))]),
+        .flatMap((reported) => [reported, ...truth.writeWaits.filter((wait) => overlaps(wait, reported))]),
       ...(effect?.services ?? []).flatMap(({ failing }) => failing.map(toPeriod)),
     ];
     if (outages.length > 0 && !outages.some(({ toMs }) => isNear(toMs, recoveredMs)))
@@ -202,10 +202,10 @@ function* checkNoFalseHealth(truth: GroundTruth, incidents: readonly Incident[])
   for (const { title, effect } of incidents) {
     for (const { target, intervals } of effect?.timelines ?? []) {
       const outages =
-        target === 'api' ? truth.waits : failingPeriods(truth, target.replace('service/default/', ''));
-      const hidesOutage = (up: Period) =>
+        target === 'api' ? truth.writeWaits : failingPeriods(truth, target.replace('service/default/', ''));
+      const hidesOutage = (upPeriod: Period) =>
         outages.some(
-          ({ fromMs, toMs }) => Math.min(toMs, up.toMs) - Math.max(fromMs, up.fromMs) > toleranceMs,
+          ({ fromMs, toMs }) => Math.min(toMs, upPeriod.toMs) - Math.max(fromMs, upPeriod.fromMs) > toleranceMs,
         );
       if (intervals.some((interval) => interval.state === 'up' && hidesOutage(toPeriod(interval)))) {
         yield `'${title}' shows ${target} as up during an outage`;
@@ -216,10 +216,10 @@ function* checkNoFalseHealth(truth: GroundTruth, incidents: readonly Incident[])
 
 const checks: Readonly<Record<string, Check>> = {
   oneStory: checkOneIncidentPerFault,
-  trueSteps,
-  toldWrites,
-  toldConnections,
-  workedAgain,
+  trueSteps: checkStepsHappened,
+  toldWrites: checkWriteOutages,
+  toldConnections: checkConnectionFailures,
+  workedAgain: checkRecoveryTime,
   noFalseHealth: checkNoFalseHealth,
   invariants: (_truth, incidents) => incidents.flatMap(violatedInvariants),
 };

@@ -11,7 +11,7 @@ import type { World } from '@kubelab/world';
 import type { ComponentDependencies } from '../component-dependencies.js';
 import { apiservers, tlsOf, wireAddressOf } from '../kubernetes/control-plane.js';
 
-const writeEveryMs = 300;
+const writeIntervalMs = 300;
 const fastWritesAfterErrorMs = 1_000;
 const idleSlowdownFactor = 7;
 const unsampledTraceparent = `00-${'1'.repeat(32)}-${'1'.repeat(16)}-00`;
@@ -33,7 +33,7 @@ export class SteadyWriter {
    * The periods in which writes were pending. Each runs from the first write sent after a success to the next
    * success.
    */
-  readonly waits: Period[] = [];
+  readonly pendingPeriods: Period[] = [];
   /** After this time the write rate drops, unless a write is pending. Writes are expensive to simulate. */
   fastWritesUntilMs = 0;
   #pendingSinceMs: number | undefined;
@@ -63,7 +63,7 @@ export class SteadyWriter {
             trace: unsampledTraceparent,
           });
           if (this.#pendingSinceMs !== undefined)
-            this.waits.push({ fromMs: this.#pendingSinceMs, toMs: clock.nowMs() });
+            this.pendingPeriods.push({ fromMs: this.#pendingSinceMs, toMs: clock.nowMs() });
           this.#pendingSinceMs = undefined;
           idleConnection ??= transport;
         } catch (error) {
@@ -81,7 +81,7 @@ export class SteadyWriter {
         this.#pendingSinceMs !== undefined ||
         tickCount % idleSlowdownFactor === 0;
       if (isDue) void writers[tickCount % writers.length]?.();
-    }, writeEveryMs / writers.length);
+    }, writeIntervalMs / writers.length);
   }
 }
 
@@ -104,7 +104,7 @@ export class ServiceCaller {
     const slices = new Informer<EndpointSlice>(client, endpointSliceKind, { world, log: telemetry.log });
     slices.start();
     const counter = new ConnectionCounter(world.timers, telemetry.journal);
-    const serves = ({ ports, endpoints }: EndpointSlice) =>
+    const hasLiveEndpoint = ({ ports, endpoints }: EndpointSlice) =>
       ports?.[0]?.port === podPort &&
       (endpoints ?? []).some(
         ({ conditions, targetRef }) => conditions?.ready === true && this.isPodRunning(targetRef?.uid),
@@ -114,7 +114,7 @@ export class ServiceCaller {
         const serviceSlices = slices
           .list()
           .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === service);
-        const [isServed, timeMs] = [serviceSlices.some(serves), world.clock.nowMs()];
+        const [isServed, timeMs] = [serviceSlices.some(hasLiveEndpoint), world.clock.nowMs()];
         counter.add(`default/${service}`, isServed ? 'succeeded' : 'failed', timeMs);
         if (!isServed) this.failures.push({ service, timeMs });
       }

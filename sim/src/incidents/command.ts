@@ -6,7 +6,7 @@ import type { HistoryBug } from '../planted/bugs.js';
 import { runSeeds } from '../seeds.adapter.js';
 import { findMismatches } from './checks.js';
 import { drawSchedule } from './schedule.js';
-import { Trial } from './trial.js';
+import { IncidentTrial } from './trial.js';
 
 /** Several schedules share a cluster, because starting a cluster takes as long as running a schedule. */
 export const schedulesPerSeed = 8;
@@ -40,7 +40,7 @@ function incidentLines({ id, effect, steps }: Incident): string[] {
 }
 
 async function runSeed(seed: number, { planted, mode, print }: IncidentsCommand): Promise<SeedResult> {
-  const trial = await Trial.start(seed, planted);
+  const trial = await IncidentTrial.start(seed, planted);
   const { random } = trial.scene.simulation;
   const violations: string[] = [];
   for (let scheduleNumber = 1; scheduleNumber <= schedulesPerSeed; scheduleNumber += 1) {
@@ -77,10 +77,10 @@ export async function runIncidentsCommand(command: IncidentsCommand): Promise<bo
     seedRange,
     (result) => printResult(result) || planted === undefined,
   );
-  const tally = `${(passed + failed) * schedulesPerSeed} schedules in ${seconds.toFixed(0)} s: ${passed} seeds agree with the clients, ${failed} do not`;
+  const summary = `${(passed + failed) * schedulesPerSeed} schedules in ${seconds.toFixed(0)} s: ${passed} seeds agree with the clients, ${failed} do not`;
   if (!json)
     print(
-      `${planted === undefined ? '' : `${planted}: `}${tally}${crashed.length === 0 ? '' : `; crashed: ${crashed}`}`,
+      `${planted === undefined ? '' : `${planted}: `}${summary}${crashed.length === 0 ? '' : `; crashed: ${crashed}`}`,
     );
   return planted === undefined ? failed + crashed.length === 0 : failed > 0;
 }

@@ -18,7 +18,7 @@ import { type ClusterOptions, SimulatedCluster } from '../kubernetes/hosts.js';
 import { isReady } from '../kubernetes/invariants.js';
 import { makeDeployment } from '../kubernetes/manifests.js';
 
-const store = {
+const etcdSettings = {
   leaseReads: false,
   durableState: false,
   snapshotEntries: 100_000,
@@ -50,7 +50,7 @@ export class IncidentCluster {
   constructor(seed: number, options: Pick<ClusterOptions, 'startHistory' | 'startProxy'> = {}) {
     this.simulation = createSimulation({ seed });
     this.cluster = new SimulatedCluster(this.simulation, {
-      settings: { members: 3, nodes: 3, store, faultEveryMsMax: 1 },
+      settings: { members: 3, nodes: 3, store: etcdSettings, faultEveryMsMax: 1 },
       ...options,
       withLogs: false,
       withHistory: true,
@@ -86,8 +86,8 @@ export class IncidentCluster {
       spec,
     };
     await scene.advanceSeconds(2);
-    await scene.settle(scene.#client.for<KubeObject>(deploymentKind).create(makeDeployment('web', 6, {})));
-    await scene.settle(scene.#client.for<KubeObject>(serviceKind).create(service));
+    await scene.runUntilSettled(scene.#client.for<KubeObject>(deploymentKind).create(makeDeployment('web', 6, {})));
+    await scene.runUntilSettled(scene.#client.for<KubeObject>(serviceKind).create(service));
     await scene.runUntil(() => scene.#pods.list().filter(isReady).length === 6);
     await scene.advanceSeconds(30);
     return scene;
@@ -144,7 +144,7 @@ export class IncidentCluster {
   }
 
   /** Runs the simulation until the promise settles. */
-  async settle<T>(work: Promise<T>): Promise<T> {
+  async runUntilSettled<T>(work: Promise<T>): Promise<T> {
     let isDone = false;
     const markDone = () => {
       isDone = true;
@@ -155,14 +155,14 @@ export class IncidentCluster {
   }
 
   /** Lists the incidents that began after `sinceMs`. */
-  async summaries(sinceMs = 0): Promise<IncidentSummary[]> {
+  async listSummaries(sinceMs = 0): Promise<IncidentSummary[]> {
     const { incidents } = await this.#query<IncidentList>('incidents', {});
     return incidents.filter(({ startMs }) => startMs >= sinceMs);
   }
 
   async fetchIncidents(sinceMs = 0): Promise<Incident[]> {
     const incidents: Incident[] = [];
-    for (const { id } of await this.summaries(sinceMs)) incidents.push(await this.#query('incident', { id }));
+    for (const { id } of await this.listSummaries(sinceMs)) incidents.push(await this.#query('incident', { id }));
     return incidents;
   }
 
@@ -171,7 +171,7 @@ export class IncidentCluster {
     const context = { world, telemetry: silentTelemetry(world, 'cli', 'reader'), links: createLinks() };
     const addresses = [{ host: 'history-0', port: wirePort }];
     const client = dialWire(context, { addresses, tls: tlsOf('admin', [operatorsGroup]), to: 'history-0' });
-    const { payload } = await this.settle(client.request(`history.${method}`, { head, payload: noBytes }));
+    const { payload } = await this.runUntilSettled(client.request(`history.${method}`, { head, payload: noBytes }));
     await client.close();
     return JSON.parse(Buffer.from(payload).toString());
   }

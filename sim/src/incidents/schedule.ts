@@ -40,7 +40,7 @@ export interface Fault extends PlannedFault {
   /**
    * When the client sent the Service patch. `fromMs` is the time of the response, which a failover can delay.
    */
-  sentMs?: number;
+  sentAtMs?: number;
   fromMs: number;
   toMs: number;
 }

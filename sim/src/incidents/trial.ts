@@ -22,7 +22,7 @@ const resolveWaitSeconds = { first: 4, max: 60 };
  * Runs fault schedules one after another against a simulated cluster under constant client load, and collects
  * the incident reports of the history service (history-0).
  */
-export class Trial {
+export class IncidentTrial {
   readonly scene: IncidentCluster;
   /** The exports of the history service module. `replayIncidents` overwrites them to plant a bug. */
   readonly #historyModule: object;
@@ -38,20 +38,20 @@ export class Trial {
     this.#writer = new SteadyWriter(scene.simulation.world('writer'));
   }
 
-  static async start(seed: number, plantedBug?: HistoryBug): Promise<Trial> {
+  static async start(seed: number, plantedBug?: HistoryBug): Promise<IncidentTrial> {
     const historyModule = { ...(await importWithBug('@kubelab/history-service', plantedBug)) };
     const caller = new ServiceCaller();
     const scene = new IncidentCluster(seed, {
       startHistory: (...args) => historyModule.startHistory(...args),
       startProxy: (...args) => caller.startProxy(...args),
     });
-    const trial = new Trial(scene, caller, historyModule);
+    const trial = new IncidentTrial(scene, caller, historyModule);
     const { client } = trial.#admin;
     await scene.runUntil(() => scene.cluster.isReady());
     await scene.advanceSeconds(2);
     for (const name of ['web', ...patchedServices]) {
-      await scene.settle(client.for<KubeObject>(deploymentKind).create(workload(name)));
-      await scene.settle(client.for<KubeObject>(serviceKind).create(makeService(name, 'ClusterIP')));
+      await scene.runUntilSettled(client.for<KubeObject>(deploymentKind).create(workload(name)));
+      await scene.runUntilSettled(client.for<KubeObject>(serviceKind).create(makeService(name, 'ClusterIP')));
     }
     await scene.advanceSeconds(8);
     const machines = [...scene.cluster.machines.values()];
@@ -74,7 +74,7 @@ export class Trial {
       await scene.advanceSeconds(Math.max(0, plannedFault.gapMs - warmUpMs) / 1_000);
       this.#writer.fastWritesUntilMs = scene.nowMs + fastWritesMs;
       await scene.advanceSeconds(warmUpMs / 1_000);
-      if (plannedFault.gapMs > 0) earlierReports.push(...(await scene.summaries(startedAtMs)));
+      if (plannedFault.gapMs > 0) earlierReports.push(...(await scene.listSummaries(startedAtMs)));
       const isUnaffected = (name: string) =>
         faults.every(({ victim, toMs }) => victim !== name || toMs < scene.nowMs - 3_000);
       const fallbackVictims = plannedFault.action === 'change' ? [] : scene.cluster.store.members();
@@ -83,7 +83,7 @@ export class Trial {
       faults.push(fault);
       repairs.push(this.#injectAndRepair(fault));
     }
-    await scene.settle(Promise.all(repairs));
+    await scene.runUntilSettled(Promise.all(repairs));
     await scene.advanceSeconds(resolveWaitSeconds.first);
     for (
       let seconds = 0;
@@ -98,7 +98,7 @@ export class Trial {
       electionTimesMs: scene.cluster.store.electedAtMs
         .map((ms) => scene.simulation.startMs + ms)
         .filter((ms) => ms > startedAtMs),
-      waits: this.#writer.waits.splice(0),
+      writeWaits: this.#writer.pendingPeriods.splice(0),
       failures: this.#serviceCaller.failures.splice(0),
     };
     return { truth, incidents: await scene.fetchIncidents(startedAtMs) };
@@ -127,7 +127,7 @@ export class Trial {
       (this.#serviceCaller.failures.at(-1)?.timeMs ?? 0) > scene.nowMs - 3_000
     )
       return false;
-    return (await scene.summaries(startMs)).every(({ state }) => state === 'resolved');
+    return (await scene.listSummaries(startMs)).every(({ state }) => state === 'resolved');
   }
 
   /** Returns the hosts or Services that a fault can target, in order of preference. */
@@ -168,7 +168,7 @@ export class Trial {
    * controller-manager is down.
    */
   async #breakService(fault: Fault, spec: object): Promise<void> {
-    fault.sentMs = this.scene.nowMs;
+    fault.sentAtMs = this.scene.nowMs;
     await this.#patchService(fault.victim, spec);
     fault.fromMs = this.scene.nowMs;
     const hasFailed = () =>

@@ -56,12 +56,12 @@ function checkDeployments(history: History): string[] {
     const desiredReplicas = spec?.replicas ?? 1;
     const activePods = replicaSets.flatMap((set) => activePodsOf(history, set.metadata.uid));
     // The simulated user starts a rollout by changing the `roll` annotation of the pod template.
-    const updated = activePods.filter(
+    const updatedPods = activePods.filter(
       (pod) => pod.metadata.annotations?.roll === spec?.template?.metadata?.annotations?.roll,
     );
     const name = `Deployment ${metadata.name}`;
-    if (activePods.length !== desiredReplicas || updated.length !== desiredReplicas)
-      return `${name} has ${activePods.length} pods, ${updated.length} of its template, not ${desiredReplicas}`;
+    if (activePods.length !== desiredReplicas || updatedPods.length !== desiredReplicas)
+      return `${name} has ${activePods.length} pods, ${updatedPods.length} of its template, not ${desiredReplicas}`;
     const { observedGeneration, readyReplicas = 0, updatedReplicas = 0, replicas = 0 } = status ?? {};
     const countsMatch = [readyReplicas, updatedReplicas, replicas].every((count) => count === desiredReplicas);
     return countsMatch && observedGeneration === metadata.generation
@@ -113,7 +113,7 @@ function checkJobs(history: History): string[] {
 
 function checkPods(history: History, machines: ReadonlyMap<string, Machine>): string[] {
   const allPods = history.list<Pod>('Pod');
-  const unready = allPods.filter((pod) => isActive(pod) && !isReady(pod));
+  const unreadyPods = allPods.filter((pod) => isActive(pod) && !isReady(pod));
   const runningContainers = [...machines].flatMap(([name, machine]) =>
     machine.runningSandboxes().map(({ uid }) => `${uid} on ${name}`),
   );
@@ -122,7 +122,7 @@ function checkPods(history: History, machines: ReadonlyMap<string, Machine>): st
     .map(({ metadata, spec }) => `${metadata.uid} on ${spec?.nodeName}`);
   const containersDiffer = [...runningContainers].sort().join() !== [...expectedContainers].sort().join();
   return [
-    ...unready.map(({ metadata }) => `pod ${metadata.name} is not ready`),
+    ...unreadyPods.map(({ metadata }) => `pod ${metadata.name} is not ready`),
     ...(containersDiffer ? [`${runningContainers.length} containers run, which are not those of the ${expectedContainers.length} pods`] : []),
   ];
 }
@@ -140,7 +140,7 @@ function checkServices(history: History): string[] {
       .map(({ metadata: { uid = '' } }) => uid)
       .sort()
       .join();
-    const slices = history
+    const sliceUids = history
       .list<EndpointSlice>('EndpointSlice')
       .filter((slice) => slice.metadata.labels?.[serviceLabel] === metadata.name)
       .flatMap(({ endpoints = [] }) => endpoints ?? [])
@@ -151,7 +151,7 @@ function checkServices(history: History): string[] {
       .flatMap(({ subsets = [] }) => (subsets ?? []).flatMap(({ addresses = [] }) => addresses ?? []))
       .map(({ targetRef }) => targetRef?.uid ?? '');
     return [
-      ...(slices.sort().join() === readyPodUids
+      ...(sliceUids.sort().join() === readyPodUids
         ? []
         : [`EndpointSlices of ${metadata.name} are not its ready pods`]),
       ...(endpointUids.sort().join() === readyPodUids
@@ -165,7 +165,7 @@ function checkServices(history: History): string[] {
 function checkVolumes(history: History): string[] {
   const claims = history.list<PersistentVolumeClaim>('PersistentVolumeClaim');
   const allVolumes = history.list<PersistentVolume>('PersistentVolume');
-  const used = history
+  const usedPvcNames = history
     .list<Pod>('Pod')
     .flatMap(({ spec }) =>
       (spec?.volumes ?? []).flatMap((volume) => volume.persistentVolumeClaim?.claimName ?? []),
@@ -175,14 +175,14 @@ function checkVolumes(history: History): string[] {
     allVolumes.some(
       (volume) => volume.metadata.name === spec?.volumeName && volume.spec?.claimRef?.uid === metadata.uid,
     );
-  const unbound = used.filter(
+  const unboundPvcNames = usedPvcNames.filter(
     (name) => !claims.some((claim) => claim.metadata.name === name && isBound(claim)),
   );
   const orphans = allVolumes.filter(
     ({ spec }) => !claims.some(({ metadata }) => metadata.uid === spec?.claimRef?.uid),
   );
   return [
-    ...unbound.map((name) => `claim ${name} is used and has no volume`),
+    ...unboundPvcNames.map((name) => `claim ${name} is used and has no volume`),
     ...orphans.map(({ metadata }) => `volume ${metadata.name} remains after its claim was deleted`),
   ];
 }

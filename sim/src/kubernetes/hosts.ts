@@ -48,7 +48,7 @@ export interface ClusterOptions extends ObservationOptions {
 }
 
 /** The signing keys for service account tokens, shared by all runs because they are expensive to create. */
-let tokens: ReturnType<typeof defaultTokenConfig> | undefined;
+let tokenConfig: ReturnType<typeof defaultTokenConfig> | undefined;
 
 /**
  * A whole cluster in virtual time. Each control plane component and kubelet runs its production code on a
@@ -148,7 +148,7 @@ export class SimulatedCluster {
     if (recorder === undefined) return;
     for (const [name, { runningComponent }] of this.#hosts) {
       const up = this.#simulation.isUp(name);
-      recorder.status(name, { up, role: runningComponent?.role() ?? '', ready: runningComponent?.ready() === true });
+      recorder.recordStatus(name, { up, role: runningComponent?.role() ?? '', ready: runningComponent?.ready() === true });
     }
   }
 
@@ -184,9 +184,9 @@ export class SimulatedCluster {
   }
 
   #startApiserver(world: World, dependencies: ComponentDependencies): Promise<RunningApiserver> {
-    tokens ??= defaultTokenConfig();
+    tokenConfig ??= defaultTokenConfig();
     const config = configOf(dependencies, tlsOf(world.host, ['kubelab:apiservers']));
-    return startSimulatedApiserver(world, config, { tokens, members: this.#options.settings.members });
+    return startSimulatedApiserver(world, config, { tokens: tokenConfig, members: this.#options.settings.members });
   }
 
   #startControllerManager(world: World, dependencies: ComponentDependencies): Promise<RunningComponent> {

@@ -17,15 +17,15 @@ import type { Machine } from './machine.js';
  * therefore checked against their highest value within this window. As in Kubernetes, a paused
  * controller-manager acts once more on old data when it resumes, because the Lease does not fence its writes.
  */
-const staleMs = 60_000;
+const stalenessMsMax = 60_000;
 
-/** Tracks the maximum that a value has had during the last `staleMs`. */
+/** Tracks the maximum that a value has had during the last `stalenessMsMax`. */
 class SlidingMax {
   readonly #pastValues: { readonly untilMs: number; readonly value: number }[] = [];
   #current = 0;
 
   set(value: number, nowMs: number): void {
-    this.#pastValues.push({ untilMs: nowMs + staleMs, value: this.#current });
+    this.#pastValues.push({ untilMs: nowMs + stalenessMsMax, value: this.#current });
     this.#current = value;
   }
 
@@ -52,7 +52,7 @@ export class ClusterInvariants {
   /** When the pod with this name was last ready. Infinity while it is ready. */
   readonly #lastReadyAtMs = new Map<string, number>();
   /** ReplicaSets with more pods than allowed. */
-  readonly #surplus = new Map<string, { readonly name: string; readonly sinceMs: number }>();
+  readonly #oversizedReplicaSets = new Map<string, { readonly name: string; readonly sinceMs: number }>();
   #lastInvoluntaryDisruptionAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(dependencies: InvariantDependencies) {
@@ -69,7 +69,7 @@ export class ClusterInvariants {
     const object = change.object ?? change.old;
     if (change.object === undefined && change.old?.kind === 'ConfigMap')
       this.#checkGarbageCollection(change, change.old);
-    if (isKind<Deployment>(object, 'Deployment')) this.#setPodLimit(object, desiredReplicas(object) + surge(object));
+    if (isKind<Deployment>(object, 'Deployment')) this.#setPodLimit(object, desiredReplicas(object) + maxSurgeOf(object));
     else if (isKind<ReplicaSet>(object, 'ReplicaSet')) this.#checkReplicaSet(change, object);
     else if (isKind<Service>(change.object, 'Service')) this.#checkServiceAddresses(change, change.object);
     else if (isKind<Pod>(object, 'Pod')) {
@@ -82,12 +82,12 @@ export class ClusterInvariants {
    * Only the garbage collector deletes ConfigMaps that have owners, and only after their last owner is gone.
    */
   #checkGarbageCollection(change: Change, { metadata }: KubeObject): void {
-    const uids = (metadata.ownerReferences ?? []).map(({ uid }) => uid);
+    const ownerUids = (metadata.ownerReferences ?? []).map(({ uid }) => uid);
     const owner = this.#dependencies.history
       .list<Deployment>('Deployment')
       .find(
         (candidate) =>
-          uids.includes(candidate.metadata.uid ?? '') && candidate.metadata.deletionTimestamp === undefined,
+          ownerUids.includes(candidate.metadata.uid ?? '') && candidate.metadata.deletionTimestamp === undefined,
       );
     if (owner !== undefined)
       this.#fail('ownership', change, `${metadata.name} was removed; ${owner.metadata.name} owns it`);
@@ -127,7 +127,7 @@ export class ClusterInvariants {
   #onPodCreated(change: Change, pod: Pod): void {
     const [owner] = (pod.metadata.ownerReferences ?? []).filter(({ controller }) => controller === true);
     if (owner?.kind === 'ReplicaSet' && this.#activePodCount(owner.uid) > this.#podLimit(owner.uid))
-      this.#surplus.set(owner.uid, { name: owner.name, sinceMs: this.#dependencies.nowMs() });
+      this.#oversizedReplicaSets.set(owner.uid, { name: owner.name, sinceMs: this.#dependencies.nowMs() });
     if (owner?.kind === 'StatefulSet') this.#checkCreationOrder(change, pod, owner.uid);
   }
 
@@ -139,13 +139,13 @@ export class ClusterInvariants {
 
   /**
    * A ReplicaSet may briefly have too many pods, because a delayed create request from a former
-   * controller-manager leader can arrive late. The extra pods must be gone within `staleMs`.
+   * controller-manager leader can arrive late. The extra pods must be gone within `stalenessMsMax`.
    */
   #checkSurplus(change: Change): void {
-    for (const [uid, { name, sinceMs }] of this.#surplus) {
+    for (const [uid, { name, sinceMs }] of this.#oversizedReplicaSets) {
       const [pods, max] = [this.#activePodCount(uid), this.#podLimit(uid)];
-      if (pods <= max) this.#surplus.delete(uid);
-      else if (this.#dependencies.nowMs() - sinceMs > staleMs)
+      if (pods <= max) this.#oversizedReplicaSets.delete(uid);
+      else if (this.#dependencies.nowMs() - sinceMs > stalenessMsMax)
         this.#fail('surge', change, `ReplicaSet ${name} keeps ${pods} pods; ${max} are wanted at most`);
     }
   }
@@ -162,7 +162,7 @@ export class ClusterInvariants {
     const [, setName = '', ordinal = '0'] = /^(.*)-(\d+)$/.exec(name) ?? [];
     for (let lowerOrdinal = 0; lowerOrdinal < Number(ordinal); lowerOrdinal += 1) {
       const key = `${namespace}/${setName}-${lowerOrdinal}`;
-      if (this.#dependencies.nowMs() - (this.#lastReadyAtMs.get(key) ?? Number.NEGATIVE_INFINITY) > staleMs)
+      if (this.#dependencies.nowMs() - (this.#lastReadyAtMs.get(key) ?? Number.NEGATIVE_INFINITY) > stalenessMsMax)
         this.#fail('order', change, `${name} is made before ${setName}-${lowerOrdinal} is ready`);
     }
   }
@@ -192,7 +192,7 @@ export class ClusterInvariants {
       this.#lastInvoluntaryDisruptionAtMs = nowMs();
       return;
     }
-    if (nowMs() - this.#lastInvoluntaryDisruptionAtMs < staleMs) return;
+    if (nowMs() - this.#lastInvoluntaryDisruptionAtMs < stalenessMsMax) return;
     const healthyCount = history
       .list<Pod>('Pod')
       .filter(
@@ -265,7 +265,7 @@ function desiredReplicas(deployment: Deployment): number {
   return deployment.spec?.replicas ?? 1;
 }
 
-function surge(deployment: Deployment): number {
+function maxSurgeOf(deployment: Deployment): number {
   const value = deployment.spec?.strategy?.rollingUpdate?.maxSurge ?? '25%';
   return typeof value === 'number'
     ? value

@@ -3,7 +3,7 @@ import {
   HollowRuntime,
   type PodSandbox,
   type PodSandboxConfig,
-  startKubeletOn,
+  startSimulatedKubelet,
   TimingWheel,
 } from '@kubelab/kubelet/machine';
 import type { Simulation, World } from '@kubelab/world';
@@ -50,7 +50,7 @@ export class Machine extends HollowRuntime {
     };
     // Kubelet Events are disabled for speed: no check reads them, and they would be a sixth of all writes.
     const settings = { apiservers, containerRestartBackoffMs: 10_000, withEvents: false };
-    return startKubeletOn(machine, world, { ...config, ...settings });
+    return startSimulatedKubelet(machine, world, { ...config, ...settings });
   }
 
   /** Kills and removes all running containers. */

@@ -17,7 +17,7 @@ export const jobKind = kindNamed('batch', 'v1', 'Job');
 
 /** Objects that exist before the faults start, in the order of their creation. */
 export function initialObjects(): readonly (readonly [KindInfo, KubeObject])[] {
-  const daemonSetSpec = { selector: { matchLabels: { app: 'agent' } }, template: template('agent') };
+  const daemonSetSpec = { selector: { matchLabels: { app: 'agent' } }, template: podTemplate('agent') };
   const budgetSpec = { minAvailable: guardedMinAvailable, selector: { matchLabels: { app: 'guarded' } } };
   const hard = { pods: '200', services: '60', persistentvolumeclaims: '60', 'count/jobs.batch': '200' };
   return [
@@ -26,8 +26,8 @@ export function initialObjects(): readonly (readonly [KindInfo, KubeObject])[] {
     [deploymentKind, makeDeployment('web', 4, { maxSurge: 1, maxUnavailable: 0 })],
     [deploymentKind, makeDeployment('api', 6, { maxSurge: '50%', maxUnavailable: '25%' })],
     [deploymentKind, makeDeployment('guarded', 4, { maxSurge: 1, maxUnavailable: 0 })],
-    [statefulSetKind, statefulSet('db', 3, 'OrderedReady')],
-    [statefulSetKind, statefulSet('cache', 3, 'Parallel', { volumeClaimTemplates: [claimTemplate()] })],
+    [statefulSetKind, makeStatefulSet('db', 3, 'OrderedReady')],
+    [statefulSetKind, makeStatefulSet('cache', 3, 'Parallel', { volumeClaimTemplates: [claimTemplate()] })],
     [
       kindNamed('apps', 'v1', 'DaemonSet'),
       { ...baseObject('apps/v1', 'DaemonSet', 'agent'), spec: daemonSetSpec },
@@ -49,8 +49,8 @@ function baseObject(apiVersion: string, kind: string, name: string, namespace = 
 
 function storageClass(): KubeObject {
   const { metadata, ...type } = baseObject('storage.k8s.io/v1', 'StorageClass', 'local');
-  const volumes = { provisioner: 'kubelab.dev/local', volumeBindingMode: 'WaitForFirstConsumer' };
-  return { ...type, ...volumes, metadata: { name: metadata.name } };
+  const provisioningFields = { provisioner: 'kubelab.dev/local', volumeBindingMode: 'WaitForFirstConsumer' };
+  return { ...type, ...provisioningFields, metadata: { name: metadata.name } };
 }
 
 function claimTemplate(): KubeObject {
@@ -59,7 +59,7 @@ function claimTemplate(): KubeObject {
   return { ...claim, spec: { ...spec, storageClassName: 'local' } };
 }
 
-function template(app: string, extraSpec: object = {}, metadata: object = {}) {
+function podTemplate(app: string, extraSpec: object = {}, metadata: object = {}) {
   return {
     metadata: { labels: { app }, ...metadata },
     spec: { containers: [{ name: 'main', image: 'node:1' }], ...extraSpec },
@@ -73,13 +73,13 @@ export function makeDeployment(
   namespace = defaultNamespace,
 ) {
   const strategy = { type: 'RollingUpdate', rollingUpdate };
-  const spec = { replicas, selector: { matchLabels: { app: name } }, template: template(name), strategy };
+  const spec = { replicas, selector: { matchLabels: { app: name } }, template: podTemplate(name), strategy };
   return { ...baseObject('apps/v1', 'Deployment', name, namespace), spec };
 }
 
-function statefulSet(name: string, replicas: number, podManagementPolicy: string, extraSpec: object = {}) {
+function makeStatefulSet(name: string, replicas: number, podManagementPolicy: string, extraSpec: object = {}) {
   const selector = { matchLabels: { app: name } };
-  const spec = { replicas, selector, serviceName: 'db', podManagementPolicy, template: template(name) };
+  const spec = { replicas, selector, serviceName: 'db', podManagementPolicy, template: podTemplate(name) };
   return { ...baseObject('apps/v1', 'StatefulSet', name), spec: { ...spec, ...extraSpec } };
 }
 
@@ -98,7 +98,7 @@ export function makeJob(name: string, hasTtl: boolean, workSeconds: number): Kub
   const baseSpec = {
     completions: 3,
     parallelism: 2,
-    template: template(name, { restartPolicy: 'Never' }, { annotations }),
+    template: podTemplate(name, { restartPolicy: 'Never' }, { annotations }),
   };
   const spec = { ...baseSpec, ...(hasTtl ? { ttlSecondsAfterFinished: 20 } : {}) };
   return { ...baseObject('batch/v1', 'Job', name), spec };

@@ -102,14 +102,14 @@ class ClusterRun {
       fail: (property, message) => this.#fail(new Violation(property, message)),
     });
     this.#faultPhaseMs = (options.minutes ?? faultMinutesDefault) * 60_000;
-    const span = { fromMs: 0, untilMs: this.#faultPhaseMs };
+    const faultWindow = { fromMs: 0, untilMs: this.#faultPhaseMs };
     const { faultEveryMsMax } = this.#settings;
     const hosts = { all: hostNames, watchers: watcherHosts };
     const { schedule } = options;
-    this.#faults = drawClusterFaults(random, hosts, { ...span, everyMsMax: faultEveryMsMax }).filter(
+    this.#faults = drawClusterFaults(random, hosts, { ...faultWindow, everyMsMax: faultEveryMsMax }).filter(
       ({ id }) => schedule === undefined || schedule.faults.includes(id),
     );
-    this.#actions = drawActions(random, this.#cluster.nodeNames, span).filter(
+    this.#actions = drawActions(random, this.#cluster.nodeNames, faultWindow).filter(
       ({ id }) => schedule === undefined || schedule.clients.includes(String(id)),
     );
   }
@@ -202,11 +202,11 @@ class ClusterRun {
     });
     await this.#runUntil(quietPeriodMs, () => false);
     if (this.#violation !== undefined) return;
-    const sum = [...writesByKey.values()].reduce((all, count) => all + count, 0);
-    if (sum > quietWritesMax) {
+    const totalWrites = [...writesByKey.values()].reduce((all, count) => all + count, 0);
+    if (totalWrites > quietWritesMax) {
       const mostWritten = [...writesByKey].sort((a, b) => b[1] - a[1]).slice(0, 5);
       const summary = mostWritten.map(([key, count]) => `${key} ${count}`).join(', ');
-      this.#fail(new Violation('livelock', `${sum} writes in a quiet minute: ${summary}`));
+      this.#fail(new Violation('livelock', `${totalWrites} writes in a quiet minute: ${summary}`));
     }
     // Leases are renewed all the time, so the etcd members may differ for a moment. Repeat the check.
     if (await this.#runUntil(finalCheckMs, () => this.#convergenceProblems().length === 0)) return;
@@ -237,13 +237,13 @@ class ClusterRun {
   }
 
   async #runUntilSettled(promise: Promise<void>, withinMs: number): Promise<void> {
-    let settled = false;
+    let isSettled = false;
     const markSettled = () => {
-      settled = true;
+      isSettled = true;
     };
     promise.then(markSettled, markSettled);
-    await this.#simulation.run({ untilMs: this.#simulation.nowMs + withinMs, until: () => settled });
-    if (settled) await promise;
+    await this.#simulation.run({ untilMs: this.#simulation.nowMs + withinMs, until: () => isSettled });
+    if (isSettled) await promise;
   }
 
   /** Polls `condition`. Returns true once it holds, and false after a violation or a timeout. */

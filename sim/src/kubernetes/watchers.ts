@@ -29,7 +29,7 @@ export class Watcher {
   readonly #fail: (violation: Violation) => void;
   readonly #informers: { readonly kind: KindInfo; readonly informer: Informer<KubeObject> }[] = [];
   /** The last version seen of each object, including deleted ones. */
-  readonly #versions = new Map<string, number>();
+  readonly #versionByUid = new Map<string, number>();
   /** Number of changes seen. */
   eventCount = 0;
 
@@ -54,7 +54,7 @@ export class Watcher {
     this.eventCount += 1;
     const { uid = '', name, resourceVersion } = object.metadata;
     const version = Number(resourceVersion);
-    const lastVersion = this.#versions.get(uid) ?? 0;
+    const lastVersion = this.#versionByUid.get(uid) ?? 0;
     // If an object is missing after a relist, the informer reports its deletion with the last known version.
     const isOutOfOrder = eventType === 'changed' ? version <= lastVersion : version < lastVersion;
     if (isOutOfOrder)
@@ -64,7 +64,7 @@ export class Watcher {
           `${this.#name}: ${kind.kind} ${name} ${eventType} to ${version} after ${lastVersion}`,
         ),
       );
-    this.#versions.set(uid, eventType === 'deleted' ? Number.POSITIVE_INFINITY : version);
+    this.#versionByUid.set(uid, eventType === 'deleted' ? Number.POSITIVE_INFINITY : version);
   }
 
   /** Lists the differences between the informer caches and etcd. */
@@ -73,14 +73,14 @@ export class Watcher {
       const describe = (object: KubeObject, version: string | number | undefined) =>
         `${keyOf(object)}@${version}`;
       const cachedVersions = informer.list().map((object) => describe(object, object.metadata.resourceVersion));
-      const stored = [...history.entries()]
+      const storedVersions = [...history.entries()]
         .filter(([, object]) => object.kind === kind.kind)
         .map(([key, object]) => describe(object, history.revisionOf(key)));
-      const missingVersions = stored.filter((line) => !cachedVersions.includes(line));
-      return missingVersions.length === 0 && cachedVersions.length === stored.length
+      const missingVersions = storedVersions.filter((line) => !cachedVersions.includes(line));
+      return missingVersions.length === 0 && cachedVersions.length === storedVersions.length
         ? []
         : [
-            `${this.#name} has ${cachedVersions.length} ${kind.resource}, the store ${stored.length}; it lacks [${missingVersions}]`,
+            `${this.#name} has ${cachedVersions.length} ${kind.resource}, the store ${storedVersions.length}; it lacks [${missingVersions}]`,
           ];
     });
   }

@@ -254,18 +254,18 @@ export class SimulatedUser {
 
   async #runTemporaryApp(name: string, action: ActionKind & { kind: 'temporary' }): Promise<void> {
     const { policy, deleteAfterMs } = action;
-    const surge = { maxSurge: 1, maxUnavailable: 0 };
+    const rollingUpdate = { maxSurge: 1, maxUnavailable: 0 };
     if (policy === 'Background') {
       // The objects are deleted together with their namespace.
       const metadata = { name };
       await this.#create(namespaceKind, { apiVersion: 'v1', kind: 'Namespace', metadata });
-      await this.#create(deploymentKind, makeDeployment(name, 2, surge, name));
+      await this.#create(deploymentKind, makeDeployment(name, 2, rollingUpdate, name));
       await this.#create(serviceKind, makeService(name, 'NodePort', {}, name));
       await this.#world.timers.sleep(deleteAfterMs);
       await this.#retry(() => this.#client.for(namespaceKind).delete({ name }));
       return;
     }
-    await this.#create(deploymentKind, makeDeployment(name, 2, surge));
+    await this.#create(deploymentKind, makeDeployment(name, 2, rollingUpdate));
     await this.#create(serviceKind, makeService(name, 'NodePort'));
     const client = this.#client.for(deploymentKind);
     const ownerLookups = [name, 'web'].map((owner) => this.#retry(() => client.get(namespace, owner)));

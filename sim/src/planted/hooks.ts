@@ -11,7 +11,7 @@ const bugs: Readonly<Record<string, { readonly edits: readonly Edit[] }>> = {
   ...controllerBugs,
   ...historyBugs,
 };
-const serviceRoot = /^.*\/dist\/src\//;
+const serviceRootPattern = /^.*\/dist\/src\//;
 
 /** If set, the URL of the module to load in place of the process's entry point. */
 let entryPointUrl: string | undefined;
@@ -25,7 +25,7 @@ export const resolve: ResolveHook = async (specifier, context, nextResolve) => {
   if (parentURL === undefined && entryPointUrl !== undefined) return { url: entryPointUrl, shortCircuit: true };
   const resolution = await nextResolve(specifier, context);
   const bug = parentURL === undefined ? null : new URL(parentURL).searchParams.get('planted');
-  const isSameService = serviceRoot.exec(resolution.url)?.[0] === serviceRoot.exec(parentURL ?? '')?.[0];
+  const isSameService = serviceRootPattern.exec(resolution.url)?.[0] === serviceRootPattern.exec(parentURL ?? '')?.[0];
   if (bug === null || !isSameService || resolution.url.includes('?')) return resolution;
   return { ...resolution, url: `${resolution.url}?planted=${bug}` };
 };
@@ -34,7 +34,7 @@ export const load: LoadHook = async (url, context, nextLoad) => {
   const loadResult = await nextLoad(url, context);
   const bug = url.startsWith('file:') ? new URL(url).searchParams.get('planted') : null;
   if (bug === null) return loadResult;
-  const file = new URL(url).pathname.replace(serviceRoot, '');
+  const file = new URL(url).pathname.replace(serviceRootPattern, '');
   const edits = (bugs[bug]?.edits ?? []).filter((edit) => edit.file === file);
   return edits.length === 0 ? loadResult : { ...loadResult, source: applyEdits(String(loadResult.source), edits) };
 };

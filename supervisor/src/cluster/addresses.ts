@@ -13,7 +13,7 @@ import { ipv6Addresses } from './ip-families.js';
  * The offset of the supervisor's port from the cluster's base port. The offsets of components are in their
  * descriptions (packages/topology).
  */
-const supervisorOffset = 52;
+const supervisorPortOffset = 52;
 
 export const local = (port: number): Address => ({ host: '127.0.0.1', port });
 
@@ -24,7 +24,7 @@ export function ports(port: number) {
   const addressOf = (kind: string, name: string) => local(port + portOf(descriptionOf(kind), name).offset);
   return {
     endpoint: addressOf('endpoint', 'api'),
-    supervisor: local(port + supervisorOffset),
+    supervisor: local(port + supervisorPortOffset),
     dashboardSecure: addressOf('dashboard', 'secure'),
   };
 }
@@ -93,6 +93,6 @@ export function withIpv6IfDualStack(
 
 /** Returns the index of the subnet that a cluster with this base port uses. The default port gives 0. */
 export function subnetOf(port: number): number {
-  const spanOf = (basePort: number) => Math.floor(basePort / (portSpan + 1));
-  return (((spanOf(port) - spanOf(defaultPort)) % subnetCount) + subnetCount) % subnetCount;
+  const portBlockOf = (basePort: number) => Math.floor(basePort / (portSpan + 1));
+  return (((portBlockOf(port) - portBlockOf(defaultPort)) % subnetCount) + subnetCount) % subnetCount;
 }

@@ -147,12 +147,12 @@ export class DamagedClusterFile extends UsageError {
 }
 
 export async function writeCluster(world: World, cluster: ClusterOptions): Promise<void> {
-  const { dataDirectory, egressSocket: _socket, cgroupRoot: _group, ...stored } = cluster;
-  const topologyFormat = stored.numbers === undefined && stored.own === undefined ? 1 : 2;
+  const { dataDirectory, egressSocket: _socket, cgroupRoot: _group, ...storedOptions } = cluster;
+  const topologyFormat = storedOptions.numbers === undefined && storedOptions.own === undefined ? 1 : 2;
   const requiredFormat = minorOf(cluster) > oldestVersion.minor ? latestFormat : topologyFormat;
   const kubernetesVersion = cluster.kubernetesVersion && versionText(cluster.kubernetesVersion);
   await world.disk.writeFileAtomic(
     clusterPaths(dataDirectory).clusterFile,
-    encodeDocument(requiredFormat, { ...stored, kubernetesVersion }, 2),
+    encodeDocument(requiredFormat, { ...storedOptions, kubernetesVersion }, 2),
   );
 }

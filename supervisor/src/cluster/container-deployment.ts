@@ -25,7 +25,7 @@ export const containerRanges = {
 };
 
 /** The address of the Compose service that supervises the component containers. */
-export const supervisorContainer: Address = { host: 'supervisor', port: ports(defaultPort).supervisor.port };
+export const supervisorContainerAddress: Address = { host: 'supervisor', port: ports(defaultPort).supervisor.port };
 
 /** The container that holds the network of a node. */
 export const machineName = (node: number): string => `machine-${node}`;
@@ -94,7 +94,7 @@ export function composeDeployment(
   const containerLayout = containerDeployment(topology, {
     containerIp: (instance) => fixedIp(netExpression, instance),
     nodeIp: (node) => machineIp(netExpression, node),
-    settings: { ...settings, containerSupervisor: addressText(supervisorContainer) },
+    settings: { ...settings, containerSupervisor: addressText(supervisorContainerAddress) },
   });
   return { ...containerLayout, peerFlagsMode: 'file', published: (port) => `127.0.0.1:${portExpression(port)}` };
 }

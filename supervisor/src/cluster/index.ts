@@ -34,7 +34,7 @@ export {
   machineIp,
   machineName,
   netExpression,
-  supervisorContainer,
+  supervisorContainerAddress,
 } from './container-deployment.js';
 export { type IpFamilies, ipFamilyChoices } from './ip-families.js';
 export { writePeerFiles } from './peer-files.js';

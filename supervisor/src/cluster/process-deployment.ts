@@ -23,7 +23,7 @@ export function processDeployment(options: ClusterOptions): ClusterLayout {
   return {
     topology: topologyOf(options),
     network: networkLayoutOf(options),
-    settings: settings(options),
+    settings: settingsOf(options),
     listen: addressOf,
     address: addressOf,
     advertised: addressOf,
@@ -53,7 +53,7 @@ function networkLayoutOf(options: ClusterOptions): Network {
   };
 }
 
-function settings(options: ClusterOptions): Settings {
+function settingsOf(options: ClusterOptions): Settings {
   return {
     ...runtimeSettingsOf(options),
     advertisedApi: options.advertiseAddress && `${options.advertiseAddress}:${options.port}`,
@@ -80,8 +80,8 @@ function settings(options: ClusterOptions): Settings {
 function runtimeSettingsOf(options: ClusterOptions): Partial<Settings> {
   if (options.runtime !== 'namespace') {
     const { dnsServers = 0 } = topologyOf(options);
-    const servers = Array.from({ length: dnsServers }, (_, index) => networkLayoutOf(options).dnsListen(index));
-    return { dnsEndpoints: servers.join(',') };
+    const dnsAddresses = Array.from({ length: dnsServers }, (_, index) => networkLayoutOf(options).dnsListen(index));
+    return { dnsEndpoints: dnsAddresses.join(',') };
   }
   return {
     runtime: 'namespace',

@@ -45,8 +45,8 @@ export const addressExpression = `\${KUBELAB_ADDRESS:-127.0.0.1}`;
  */
 export function publishedPorts(instance: Instance, topology: Topology): string[] {
   const namedPortEntries = Object.keys(instance.description.ports).map((portName) => {
-    const { container, isExposed, variable } = portOf(instance.description, portName);
-    const port = portExpression(localPort(instance, portName, defaultPort), variable);
+    const { container, isExposed, envVariable } = portOf(instance.description, portName);
+    const port = portExpression(localPort(instance, portName, defaultPort), envVariable);
     return `${isExposed ? addressExpression : '127.0.0.1'}:${port}:${container}`;
   });
   // Services may have no authentication, so KUBELAB_ADDRESS does not expose them to a network.

@@ -15,9 +15,9 @@ function mapValues<T>(value: unknown, parseField: (field: unknown) => T): Record
  * cluster.json.
  */
 export function parseStoredTopology({ numbers, own }: Fields): Pick<Topology, 'numbers' | 'own'> {
-  const wholeNumbers = (list: unknown) => toStrings(list).map(Number).filter(Number.isSafeInteger);
+  const toIntegers = (list: unknown) => toStrings(list).map(Number).filter(Number.isSafeInteger);
   return {
-    ...(numbers === undefined ? {} : { numbers: mapValues(numbers, wholeNumbers) }),
+    ...(numbers === undefined ? {} : { numbers: mapValues(numbers, toIntegers) }),
     ...(own === undefined ? {} : { own: mapValues(own, parseInstanceSettings) }),
   };
 }

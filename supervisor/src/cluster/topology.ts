@@ -11,7 +11,7 @@ import {
 import type { Address } from '@kubelab/world';
 import { local, ports } from './addresses.js';
 import { type ClusterOptions, topologyOf } from './cluster-options.js';
-import { containerAddress, supervisorContainer } from './container-deployment.js';
+import { containerAddress, supervisorContainerAddress } from './container-deployment.js';
 import { processDeployment } from './process-deployment.js';
 import { machineAddress, publishedPort } from './published-ports.js';
 
@@ -96,8 +96,8 @@ export function supervisorAddress(options: ClusterOptions): Address {
   if (options.containers !== true)
     return options.simulatedAddresses?.get('supervisor') ?? ports(options.port).supervisor;
   return runsInContainerNetwork(options)
-    ? supervisorContainer
-    : local(publishedPort(options, supervisorContainer.port));
+    ? supervisorContainerAddress
+    : local(publishedPort(options, supervisorContainerAddress.port));
 }
 
 /** Returns the URL for kubectl on the machine. */

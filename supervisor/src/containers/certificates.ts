@@ -11,7 +11,7 @@ import {
   containerAddress,
   containerRanges,
   fixedIp,
-  supervisorContainer,
+  supervisorContainerAddress,
 } from '../cluster/container-deployment.js';
 import { swarmAddresses } from './swarm-layout.js';
 
@@ -99,7 +99,7 @@ function containerCertificateRequests(
   const endpoints = instancesOf(topology).filter(({ description }) => description.kind === 'endpoint');
   const addressesOf = (name: string) => {
     // The supervisor serves with the operator's certificate, as it does in a cluster of processes.
-    if (name === adminName) return [supervisorContainer.host];
+    if (name === adminName) return [supervisorContainerAddress.host];
     const instance = parseInstanceName(name);
     if (instance === undefined) return [];
     const { host } = containerAddress(instance, 'wire');

@@ -34,7 +34,7 @@ export async function controlContainers(
   wholeNode: boolean,
 ): Promise<ProcessState[]> {
   const controls = targets.map((target) => new ContainerControl(dependencies, target));
-  const previousStatuses = await Promise.all(controls.map((control) => control.settled()));
+  const previousStatuses = await Promise.all(controls.map((control) => control.waitForStableStatus()));
   const refusals = new Set(previousStatuses.flatMap((status) => refusalReason(status, action) ?? []));
   if (refusals.size > 0) throw new WireError('failedPrecondition', [...refusals].join('; '));
   await Promise.all(controls.map((control) => control.perform(action, wholeNode)));
@@ -66,7 +66,7 @@ class ContainerControl {
    * Waits until a restart or a brief stall is over, and returns the status. Only a running process can accept
    * a request.
    */
-  async settled(): Promise<ComponentStatus> {
+  async waitForStableStatus(): Promise<ComponentStatus> {
     const { clock, timers } = this.#dependencies.context.world;
     const startedAtMs = clock.monotonicMs();
     for (;;) {
@@ -126,14 +126,14 @@ class ContainerControl {
   }
 
   async #pause(wholeNode: boolean): Promise<void> {
-    await this.#send('pause', wholeNode);
+    await this.#sendAction('pause', wholeNode);
     await this.#dependencies.context.world.timers.sleep(actionDelayMs);
   }
 
   /** Resolves when the component has closed its port. */
   async #requestExit(action: 'kill' | 'restart' | 'stop' | 'expire', wholeNode = false): Promise<void> {
     const { clock, timers } = this.#dependencies.context.world;
-    await this.#send(action, wholeNode);
+    await this.#sendAction(action, wholeNode);
     if (action === 'kill' || action === 'restart')
       this.#target.expectRestart({ counts: action === 'kill' });
     const untilMs = clock.monotonicMs() + exitTimeoutMs;
@@ -149,7 +149,7 @@ class ContainerControl {
     await this.#sendToHoldPort(action);
   }
 
-  async #send(action: string, wholeNode: boolean): Promise<void> {
+  async #sendAction(action: string, wholeNode: boolean): Promise<void> {
     const message = { head: { action, wholeNode }, payload: noBytes };
     await this.#target.client.request('debug.process', message, { deadlineMs: requestTimeoutMs });
   }

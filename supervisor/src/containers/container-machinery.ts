@@ -90,10 +90,10 @@ export async function storeChange(
   const { dataDirectory } = fallbackCluster;
   const lock = await world.disk.lock(dataDirectory, { holder: 'the supervisor', waitMs: lockTimeoutMs });
   try {
-    const stored = (await readCluster(world, dataDirectory)) ?? fallbackCluster;
-    const cluster = { ...stored, ...change };
+    const storedCluster = (await readCluster(world, dataDirectory)) ?? fallbackCluster;
+    const cluster = { ...storedCluster, ...change };
     const topology = topologyOf(cluster);
-    if (!differOnlyInPhases(stored, cluster)) await markReconfigured(world, dataDirectory);
+    if (!differOnlyInPhases(storedCluster, cluster)) await markReconfigured(world, dataDirectory);
     await writeCluster(world, cluster);
     await addContainerCertificates(world, cluster, net);
     await distributeKeys(world, { pki: clusterPaths(dataDirectory).pki, identities }, topology);

@@ -3,9 +3,9 @@ import { serveWire, WireError } from '@kubelab/wire';
 import type { Address } from '@kubelab/world';
 import type { ComponentSpec } from '../cluster/topology.js';
 import type { ClusterStatus, ComponentStatus, SupervisedCluster } from '../control/contract.js';
-import { addressChangedAdvice, stopWithDockerAdvice, unfinishedChange } from '../control/docker-advice.js';
+import { addressChangedAdvice, stopWithDockerAdvice, unfinishedChangeAdvice } from '../control/docker-advice.js';
 import type { Reconfigurer } from '../reconfigure/reconfigurer.js';
-import { supervisorService } from '../service/service.js';
+import { createSupervisorService } from '../service/service.js';
 import { type ControlDependencies, controlContainers } from './container-control.js';
 import { type WatchedContainer, WatchedContainers } from './watched-container.js';
 
@@ -29,7 +29,7 @@ export interface ContainerSupervisorOptions
 export interface ContainerSupervisor {
   status(): Promise<ClusterStatus>;
   /** Resolves when all components are ready at the same time, or when the supervisor is closed. */
-  untilReady(): Promise<void>;
+  waitUntilReady(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -41,16 +41,16 @@ export async function startContainerSupervisor(
   const { timers } = context.world;
   const containers = new WatchedContainers(context, tls, specs);
   const reconfigurer = await options.startReconfigurer?.(containers);
-  const status = () => queryClusterStatus(containers.all, api, options);
-  const service = supervisorService(context, {
+  const getStatus = () => queryClusterStatus(containers.all, api, options);
+  const service = createSupervisorService(context, {
     get specs() {
       return containers.all.map(({ spec }) => spec);
     },
     ...(reconfigurer && { reconfigurer }),
     setVersion: options.setVersion,
-    status,
+    status: getStatus,
     isDown: async (name) => (await containers.find(name)?.isDown()) === true,
-    progress: () => timers.sleep(pollMs).then(status),
+    progress: () => timers.sleep(pollMs).then(getStatus),
     control: (names, action, wholeNode) => {
       const targets = names.flatMap((name) => containers.find(name) ?? []);
       return controlContainers(options, targets, action, wholeNode);
@@ -64,13 +64,13 @@ export async function startContainerSupervisor(
   let isClosed = false;
   const shouldWaitFor = (container: WatchedContainer) => !isClosed && containers.all.includes(container);
   return {
-    status,
-    untilReady: async () => {
+    status: getStatus,
+    waitUntilReady: async () => {
       // One component is queried at a time, to leave the CPU to the components that are starting.
       do {
         for (const container of containers.all)
           while (shouldWaitFor(container) && !(await container.queryReportedStatus()).ready) await timers.sleep(pollMs);
-      } while (!isClosed && !(await status()).ready);
+      } while (!isClosed && !(await getStatus()).ready);
     },
     close: async () => {
       isClosed = true;
@@ -86,9 +86,9 @@ export async function startContainerSupervisor(
  * considers the supervisor down until it receives these steps.
  */
 function recordStart({ tracer, instance }: Telemetry): void {
-  const started = { kind: 'component.started', subject: `component/${instance}` } as const;
-  tracer.recordStep({ ...started, text: 'starts', causes: [{ ...failureCauseOf(instance), inferred: true }] });
-  tracer.recordStep({ kind: 'component.ready', subject: started.subject, text: 'is ready', causes: [started] });
+  const startedStep = { kind: 'component.started', subject: `component/${instance}` } as const;
+  tracer.recordStep({ ...startedStep, text: 'starts', causes: [{ ...failureCauseOf(instance), inferred: true }] });
+  tracer.recordStep({ kind: 'component.ready', subject: startedStep.subject, text: 'is ready', causes: [startedStep] });
 }
 
 /**
@@ -109,14 +109,14 @@ async function queryClusterStatus(
   { hasAddressChanged, lacksContainer }: ContainerSupervisorOptions,
 ): Promise<ClusterStatus> {
   const componentNames = containers.map(({ spec }) => spec.name);
-  const statusOf = async (container: WatchedContainer): Promise<ComponentStatus> => {
+  const queryStatus = async (container: WatchedContainer): Promise<ComponentStatus> => {
     const status = await container.status();
     if (status.needsDocker !== undefined && lacksContainer?.(status.name))
-      return { ...status, needsDocker: unfinishedChange };
+      return { ...status, needsDocker: unfinishedChangeAdvice };
     const isRunning = status.state === 'running' || status.state === 'starting';
     if (!isRunning || !(await hasAddressChanged?.(status.name))) return status;
     return { ...status, ready: false, needsDocker: addressChangedAdvice(status.name, componentNames) };
   };
-  const components = await Promise.all(containers.map(statusOf));
+  const components = await Promise.all(containers.map(queryStatus));
   return { ready: components.every(({ ready }) => ready), api, components };
 }

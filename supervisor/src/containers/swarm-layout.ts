@@ -43,7 +43,7 @@ export interface SwarmContainer {
 export function swarmContainers(topology: Topology): SwarmContainer[] {
   const instances = instancesOf(topology);
   const instancesOn = (node: number | undefined) => instances.filter((instance) => machineOf(instance) === node);
-  const standalone = instancesOn(undefined).map((instance): SwarmContainer => {
+  const standaloneContainers = instancesOn(undefined).map((instance): SwarmContainer => {
     const { firstMachine = 1 } = instance.description.container;
     const machine = ((firstMachine - 1 + instance.index) % machineCount) + 1;
     return { name: instance.name, machine, components: [instance] };
@@ -54,5 +54,5 @@ export function swarmContainers(topology: Topology): SwarmContainer[] {
       const otherComponents = instancesOn(kubelet.index).filter((instance) => instance !== kubelet);
       return { name: machineName(kubelet.index), machine: kubelet.index, components: [kubelet, ...otherComponents] };
     });
-  return [...standalone, ...nodeContainers];
+  return [...standaloneContainers, ...nodeContainers];
 }

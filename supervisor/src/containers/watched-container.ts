@@ -4,7 +4,7 @@ import { dialWire, queryTimeoutMs, type WireClient, type WireContext, withQueryT
 import type { NetworkErrorCode, TlsMaterial } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import type { ComponentSpec } from '../cluster/topology.js';
-import { queryComponentStatus, statusFrom } from '../control/component-status.js';
+import { queryComponentStatus, statusFromResponse } from '../control/component-status.js';
 import { probeForFailure } from '../control/connect-failure.js';
 import type { ComponentStatus } from '../control/contract.js';
 import { dockerAdvice, type UnresponsiveCause } from '../control/docker-advice.js';
@@ -138,7 +138,7 @@ export class WatchedContainer {
   }
 
   #placeholderStatus(state: ComponentStatus['state']): ComponentStatus {
-    return { ...statusFrom(this.spec, undefined), state, restarts: this.#restarts };
+    return { ...statusFromResponse(this.spec, undefined), state, restarts: this.#restarts };
   }
 }
 
@@ -157,7 +157,7 @@ export class WatchedContainers {
   constructor(context: WireContext, tls: TlsMaterial, specs: readonly ComponentSpec[]) {
     this.#context = context;
     this.#tls = tls;
-    this.#containers = specs.map((spec) => this.#watch(spec));
+    this.#containers = specs.map((spec) => this.#watchContainer(spec));
   }
 
   get all(): readonly WatchedContainer[] {
@@ -171,13 +171,13 @@ export class WatchedContainers {
   /** Watches exactly these components from now on. */
   async setSpecs(specs: readonly ComponentSpec[]): Promise<void> {
     const previousContainers = this.#containers;
-    this.#containers = specs.map((spec) => this.find(spec.name) ?? this.#watch(spec));
+    this.#containers = specs.map((spec) => this.find(spec.name) ?? this.#watchContainer(spec));
     await Promise.all(
       previousContainers.filter((container) => !this.#containers.includes(container)).map(({ client }) => client.close()),
     );
   }
 
-  #watch(spec: ComponentSpec): WatchedContainer {
+  #watchContainer(spec: ComponentSpec): WatchedContainer {
     return new WatchedContainer(this.#context, this.#tls, spec, () => this.#containers.map(({ spec }) => spec.name));
   }
 }

@@ -6,7 +6,7 @@ import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { supervisorAddress } from '../cluster/topology.js';
 import { probeForFailure } from './connect-failure.js';
 import { type ClusterStatus, type ControlAction, supervisorMethods } from './contract.js';
-import { supervisorIsDown } from './docker-advice.js';
+import { supervisorDownAdvice } from './docker-advice.js';
 import { describeOverload, LoadAwareDeadline } from './overload.js';
 import type { Change, ChangeProgress } from './reconfigure-contract.js';
 
@@ -16,7 +16,7 @@ const reconfigureTimeoutMs = 45_000;
 /**
  * The supervisor waits 1.5 s for unresponsive components. The remaining time is a margin for a busy machine.
  */
-const statusMs = 6_000;
+const statusTimeoutMs = 6_000;
 /** After this time without a connection, the supervisor counts as absent. */
 const connectDeadlineMs = 2_000;
 /**
@@ -93,7 +93,7 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
     },
     ...(waitsIfSlow && { connectTimeoutMs: slowResponseMs, silenceMaxMs: slowResponseMs }),
   });
-  const call = async (method: string, head: object, withinMs: number): Promise<unknown> => {
+  const call = async (method: string, head: object, timeoutMs: number): Promise<unknown> => {
     const deadline = new LoadAwareDeadline(world, slowResponseMs);
     const isIdempotent = idempotentMethods.includes(method);
     for (let attempt = 1; ; attempt += 1) {
@@ -103,7 +103,7 @@ function dialSupervisor(context: WireContext, cluster: ClusterOptions, tls: TlsM
       const isAbsent = () => !client.connected && client.dialFailures > 0;
       const absenceTimer = world.timers.setInterval(() => isAbsent() && absenceAbort.abort(), connectDeadlineMs);
       const options = {
-        deadlineMs: withinMs * (waitsIfSlow ? attempt : containerTimeoutFactor),
+        deadlineMs: timeoutMs * (waitsIfSlow ? attempt : containerTimeoutFactor),
         signal: absenceAbort.signal,
       };
       try {
@@ -139,7 +139,7 @@ export function connectSupervisor(
 ): SupervisorClient {
   const { call, close } = dialSupervisor(context, cluster, tls);
   const requestStatus = async (method: string, request: object) => {
-    const head = await call(method, request, statusMs);
+    const head = await call(method, request, statusTimeoutMs);
     if (!isClusterStatus(head)) throw new Error('the supervisor sent a malformed status');
     return head;
   };
@@ -148,16 +148,16 @@ export function connectSupervisor(
     progress: (ready) => requestStatus(supervisorMethods.progress, { ready }),
     control: async (request) => {
       const head = await call(supervisorMethods.control, request, defaultTimeoutMs);
-      const states = stringsIn(head, 'states');
-      return stringsIn(head, 'names').map((name, at) => ({ name, before: states[at] ?? '' }));
+      const states = readStringList(head, 'states');
+      return readStringList(head, 'names').map((name, at) => ({ name, before: states[at] ?? '' }));
     },
     reconfigure: async (change) =>
-      stringsIn(await call(supervisorMethods.reshape, change, reconfigureTimeoutMs), 'names'),
+      readStringList(await call(supervisorMethods.reshape, change, reconfigureTimeoutMs), 'names'),
     changeProgress: async (name) => {
       const head = await call(supervisorMethods.changeProgress, { name }, defaultTimeoutMs);
       const { done, waitsFor } = isRecord(head) ? head : {};
       const waitReason = typeof waitsFor === 'string' ? { waitsFor } : {};
-      return { name, steps: stringsIn(head, 'steps'), done: done === true, ...waitReason };
+      return { name, steps: readStringList(head, 'steps'), done: done === true, ...waitReason };
     },
     shutdown: async () => {
       await call(supervisorMethods.shutdown, {}, connectDeadlineMs);
@@ -174,13 +174,13 @@ export class NoSupervisor extends UsageError {
       : "no cluster is running here; start one with 'npm start' (or 'kubelab up')";
     super(
       containers === true
-        ? `${supervisorIsDown}. 'docker compose up -d' starts the whole cluster`
+        ? `${supervisorDownAdvice}. 'docker compose up -d' starts the whole cluster`
         : processClusterMessage,
     );
   }
 }
 
-function stringsIn(head: unknown, field: string): string[] {
+function readStringList(head: unknown, field: string): string[] {
   const list = isRecord(head) ? head[field] : undefined;
   return Array.isArray(list) ? list.map(String) : [];
 }

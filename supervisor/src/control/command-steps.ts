@@ -33,8 +33,8 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
   const isHealing = action === 'start' || action === 'resume' || action === 'renew';
   const isFromChaosService = caller?.commonName.startsWith('kubelab:chaos-') === true;
   const requester = isFromChaosService ? 'chaos-0' : caller?.commonName;
-  const withPods = wholeNode && (action === 'kill' || action === 'stop' || action === 'pause');
-  const targetList = [...targets, ...(withPods ? ['the pods'] : [])].join(', ').replace(/, ([^,]*)$/, ' and $1');
+  const includesPods = wholeNode && (action === 'kill' || action === 'stop' || action === 'pause');
+  const targetList = [...targets, ...(includesPods ? ['the pods'] : [])].join(', ').replace(/, ([^,]*)$/, ' and $1');
   const causeOf = (name: string): StepCause =>
     isFromChaosService && !isHealing ? { kind: 'fault.injected', subject: `process/${name}` } : failureCauseOf(name);
   tracer.recordStep({
@@ -42,7 +42,7 @@ export function recordCommand(tracer: Tracer, { action, targets, wholeNode, call
     subject: `command/${action}`,
     text: `${actionDescriptions[action](targetList)}${requester === undefined ? '' : `, as ${requester} asks`}`,
     targets,
-    ...(withPods ? { includesPods: true } : {}),
+    ...(includesPods ? { includesPods: true } : {}),
     causes: isFromChaosService || isHealing ? targets.map(causeOf) : [],
   });
 }

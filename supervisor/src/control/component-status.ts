@@ -21,12 +21,12 @@ export async function queryComponentStatus(
     (_, callOptions) => client.request('debug.status', { head: {}, payload: noBytes }, callOptions),
     options,
   );
-  if ('value' in result) return statusFrom(spec, result.value.head);
-  return { ...statusFrom(spec, undefined), ...(result.reason === 'busy' && { mayBeBusy: true }) };
+  if ('value' in result) return statusFromResponse(spec, result.value.head);
+  return { ...statusFromResponse(spec, undefined), ...(result.reason === 'busy' && { mayBeBusy: true }) };
 }
 
 /** Converts a response to `debug.status`. If there is no response, the component is `unresponsive`. */
-export function statusFrom({ name, kind, listen }: ComponentSpec, response: unknown): ComponentStatus {
+export function statusFromResponse({ name, kind, listen }: ComponentSpec, response: unknown): ComponentStatus {
   const fields = isRecord(response) ? response : {};
   const { role, ready, pid, memoryBytes, startTime, lastError, waitsToJoin, strict, proxyMode } = fields;
   const respondingState = ready === true ? 'running' : 'starting';

@@ -7,7 +7,7 @@ import {
 } from '@kubelab/world';
 
 /** Enough for a handshake on a busy machine. */
-const timeoutDefaultMs = 2_500;
+const defaultTimeoutMs = 2_500;
 
 /**
  * Probes a component's RPC port with one TLS connection. Returns the error code, or undefined if the
@@ -19,7 +19,7 @@ export async function probeForFailure(
   tls: TlsMaterial,
   {
     signal,
-    timeoutMs = timeoutDefaultMs,
+    timeoutMs = defaultTimeoutMs,
   }: { readonly signal?: AbortSignal; readonly timeoutMs?: number } = {},
 ): Promise<NetworkErrorCode | undefined> {
   try {

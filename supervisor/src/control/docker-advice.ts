@@ -17,10 +17,10 @@ export type UnresponsiveCause = 'gone' | 'ended' | 'frozen' | 'refusesTls' | 'un
 export const containersDownAdvice =
   "this cluster's containers are not running; start them with 'docker compose up -d'";
 
-export const supervisorIsDown =
+export const supervisorDownAdvice =
   "the supervisor container is not responding; run 'docker compose start supervisor', or 'docker compose unpause supervisor' if it is paused";
 
-export const unfinishedChange =
+export const unfinishedChangeAdvice =
   "components are being added, removed or replaced. If that command was interrupted, run 'kubelab finish'";
 
 export const stopWithDockerAdvice =
@@ -30,11 +30,11 @@ export const wipeWithDockerAdvice =
   "this cluster runs in Docker: 'docker compose down --volumes' deletes its containers and its state";
 
 /** Returns the problem and its remedy. `componentNames` has the names of the cluster's components. */
-export function dockerAdvice(name: string, silence: UnresponsiveCause, componentNames: readonly string[]): string {
-  switch (silence) {
+export function dockerAdvice(name: string, cause: UnresponsiveCause, componentNames: readonly string[]): string {
+  switch (cause) {
     case 'gone':
     case 'ended':
-      return downAdvice([{ name, silence }], componentNames);
+      return downAdvice([{ name, cause }], componentNames);
     case 'frozen':
       return `the container ${name} is not responding: if it is paused, run 'docker compose unpause ${name}'. If it is hung, run 'docker compose restart ${name}'`;
     case 'refusesTls':
@@ -42,14 +42,14 @@ export function dockerAdvice(name: string, silence: UnresponsiveCause, component
     case 'unknown':
       return `the container ${name} is not responding in time: 'docker compose ps ${name}' shows its state, and 'docker compose restart ${name}' restarts it`;
     default:
-      return silence satisfies never;
+      return cause satisfies never;
   }
 }
 
 /** A component whose container does not run, or has no network. */
 interface DownComponent {
   readonly name: string;
-  readonly silence: 'gone' | 'ended';
+  readonly cause: 'gone' | 'ended';
 }
 
 /**
@@ -63,7 +63,7 @@ export function mergeDockerAdvice<Component extends Pick<ComponentStatus, 'name'
   const downComponents = components.flatMap(({ name, needsDocker }) =>
     (['gone', 'ended'] as const)
       .filter((cause) => needsDocker === dockerAdvice(name, cause, componentNames))
-      .map((silence) => ({ name, silence })),
+      .map((cause) => ({ name, cause })),
   );
   return components.map((component) =>
     downComponents.some(({ name }) => name === component.name)
@@ -78,7 +78,7 @@ export function mergeDockerAdvice<Component extends Pick<ComponentStatus, 'name'
  */
 function downAdvice(downComponents: readonly DownComponent[], componentNames: readonly string[]): string {
   const containers = unique(
-    downComponents.map(({ name, silence }) => (silence === 'gone' ? (machineNameOf(name) ?? name) : name)),
+    downComponents.map(({ name, cause }) => (cause === 'gone' ? (machineNameOf(name) ?? name) : name)),
   );
   const isSingular = containers.length === 1;
   const problem = `the ${isSingular ? 'container' : 'containers'} ${containers.join(', ')} ${isSingular ? 'is' : 'are'} not running`;
@@ -91,7 +91,7 @@ function downAdvice(downComponents: readonly DownComponent[], componentNames: re
   if (emptyMachines.length > 0)
     return `${problem}. If ${emptyMachines.join(' or ')} was recreated, its components must be recreated too. Run '${recreateText}'`;
   const startAdvice = `'docker compose start ${containers.join(' ')}' starts ${isSingular ? 'it' : 'them'}`;
-  const exitedNames = downComponents.filter(({ silence }) => silence === 'ended').map(({ name }) => name);
+  const exitedNames = downComponents.filter(({ cause }) => cause === 'ended').map(({ name }) => name);
   const logsAdvice = exitedNames.length === 0 ? '' : `, and 'docker compose logs ${exitedNames.join(' ')}' shows errors`;
   return `${problem}: ${startAdvice}${logsAdvice}. If a container was removed or has lost its network, run '${recreateText}'`;
 }

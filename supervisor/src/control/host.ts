@@ -21,7 +21,7 @@ export interface SupervisorHost {
   /** The environment for components and pods' supervisors. It has only the variables that they need. */
   readonly childEnv: Readonly<Record<string, string>>;
   /** Returns the wire context for this command. The context logs to `logPath`, if given. */
-  wireContext(name: string, logPath?: string): WireContext;
+  createWireContext(name: string, logPath?: string): WireContext;
   /**
    * Registers a handler for the first termination signal. A second signal makes the process exit immediately.
    */

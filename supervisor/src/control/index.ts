@@ -20,8 +20,8 @@ export {
   dockerAdvice,
   mergeDockerAdvice,
   stopWithDockerAdvice,
-  supervisorIsDown,
-  unfinishedChange,
+  supervisorDownAdvice,
+  unfinishedChangeAdvice,
   wipeWithDockerAdvice,
 } from './docker-advice.js';
 export type { SupervisorHost } from './host.js';

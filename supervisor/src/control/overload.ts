@@ -29,23 +29,23 @@ export async function describeOverload(world: Pick<World, 'disk'>): Promise<stri
 export class LoadAwareDeadline {
   readonly #world: Pick<World, 'clock' | 'disk'>;
   readonly #baseTimeoutMs: number;
-  #sinceMs: number;
+  #startedAtMs: number;
   /** The highest factor seen, so that a falling load does not cut the wait short. */
   #slowdown = 1;
 
   constructor(world: Pick<World, 'clock' | 'disk'>, baseTimeoutMs: number) {
     this.#world = world;
     this.#baseTimeoutMs = baseTimeoutMs;
-    this.#sinceMs = world.clock.monotonicMs();
+    this.#startedAtMs = world.clock.monotonicMs();
   }
 
   /** Starts the wait over. Call it after progress. */
   renew(): void {
-    this.#sinceMs = this.#world.clock.monotonicMs();
+    this.#startedAtMs = this.#world.clock.monotonicMs();
   }
 
   async hasPassed(): Promise<boolean> {
-    const waitedMs = this.#world.clock.monotonicMs() - this.#sinceMs;
+    const waitedMs = this.#world.clock.monotonicMs() - this.#startedAtMs;
     if (waitedMs <= this.#baseTimeoutMs * this.#slowdown) return false;
     const { load = 0, cpus = 1 } = (await readMachineLoad(this.#world)) ?? {};
     this.#slowdown = Math.min(slowdownMax, Math.max(this.#slowdown, load / cpus));

@@ -46,7 +46,7 @@ export class ManagedProcess {
   #stayDown = true;
   #restartTimer: Timer | undefined;
   #errorFileTimer: Timer | undefined;
-  #starting: Promise<void> | undefined;
+  #pendingSpawn: Promise<void> | undefined;
 
   constructor(host: ProcessHost, spec: ComponentSpec) {
     this.#host = host;
@@ -68,24 +68,24 @@ export class ManagedProcess {
     this.#restartTimer?.cancel();
     this.#restartTimer = undefined;
     if (this.#child !== undefined) return;
-    this.#starting ??= this.#spawn().finally(() => {
-      this.#starting = undefined;
+    this.#pendingSpawn ??= this.#spawn().finally(() => {
+      this.#pendingSpawn = undefined;
     });
-    await this.#starting;
+    await this.#pendingSpawn;
   }
 
   /** Sends SIGKILL, like `kill -9`. With `stayDown`, it is not restarted until start() is called. */
   kill(options: { stayDown: boolean }): void {
     if (options.stayDown) this.#disableRestart();
-    this.#signal('SIGKILL');
+    this.#sendSignal('SIGKILL');
   }
 
   pause(): void {
-    this.#isPaused = this.#signal('SIGSTOP');
+    this.#isPaused = this.#sendSignal('SIGSTOP');
   }
 
   resume(): void {
-    this.#signal('SIGCONT');
+    this.#sendSignal('SIGCONT');
     this.#isPaused = false;
   }
 
@@ -95,7 +95,7 @@ export class ManagedProcess {
    */
   async stop(graceMs: number): Promise<void> {
     this.#disableRestart();
-    await this.#starting;
+    await this.#pendingSpawn;
     const child = this.#child;
     if (child === undefined) return;
     if (this.#isPaused) this.resume();
@@ -111,7 +111,7 @@ export class ManagedProcess {
     this.#restartTimer = undefined;
   }
 
-  #signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): boolean {
+  #sendSignal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): boolean {
     this.#child?.kill(signal);
     return this.#child !== undefined;
   }
@@ -179,13 +179,13 @@ export class ManagedProcess {
     this.#host.onChange?.();
     log.info({ name, exitCode: exit.exitCode, signal: exit.signal, output: errorOutput }, 'component exited');
     if (wasStopped || this.#stayDown) return;
-    const steady = world.clock.monotonicMs() - this.#startedAtMs >= backoffResetMs;
-    this.consecutiveExits = steady ? 1 : this.consecutiveExits + 1;
+    const wasStable = world.clock.monotonicMs() - this.#startedAtMs >= backoffResetMs;
+    this.consecutiveExits = wasStable ? 1 : this.consecutiveExits + 1;
     const delayMs = restartDelayMs(this.consecutiveExits);
     this.#restartTimer = world.timers.setTimeout(() => {
       this.restarts += 1;
       // Records no restart if `kubelab restart` has already started the process.
-      if (this.#child === undefined && this.#starting === undefined) recordRestart(tracer, name, delayMs);
+      if (this.#child === undefined && this.#pendingSpawn === undefined) recordRestart(tracer, name, delayMs);
       this.start().catch((failure: unknown) => log.error({ name, error: failure }, 'cannot be started'));
     }, delayMs);
   }

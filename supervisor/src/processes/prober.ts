@@ -3,7 +3,7 @@ import type { TlsMaterial } from '@kubelab/world';
 import type { ClusterOptions } from '../cluster/cluster-options.js';
 import { certificateExpiredAt } from '../cluster/cluster-pki.js';
 import type { ComponentSpec } from '../cluster/topology.js';
-import { queryComponentStatus, statusFrom } from '../control/component-status.js';
+import { queryComponentStatus, statusFromResponse } from '../control/component-status.js';
 import type { ComponentStatus } from '../control/contract.js';
 import type { ManagedProcess } from './managed-process.js';
 
@@ -33,7 +33,7 @@ export function createProber(
       const baseStatus =
         component.state === 'running'
           ? await queryComponentStatus(context.world, spec, getClient(spec))
-          : statusFrom(spec, undefined);
+          : statusFromResponse(spec, undefined);
       // An expired certificate would explain why the component does not respond.
       const expiredAt =
         baseStatus.state === 'unresponsive'
@@ -55,7 +55,7 @@ export function createProber(
 export function statusFromNotification(component: ManagedProcess): ComponentStatus {
   return withProcessState(
     component,
-    statusFrom(component.spec, { role: component.readyRole, ready: component.readyRole !== undefined }),
+    statusFromResponse(component.spec, { role: component.readyRole, ready: component.readyRole !== undefined }),
   );
 }
 

@@ -19,7 +19,7 @@ export interface Progress {
 export function createProgress(
   timers: Timers,
   getReportedStatuses: () => readonly ComponentStatus[],
-  status: () => Promise<ClusterStatus>,
+  queryStatus: () => Promise<ClusterStatus>,
   api: string,
 ): Progress {
   const waiters = new Set<() => void>();
@@ -41,7 +41,7 @@ export function createProgress(
     nextStatus: async (ready) => {
       if (countReady() === ready) await waitForChange();
       const components = getReportedStatuses();
-      return components.every((component) => component.ready) ? status() : { ready: false, api, components };
+      return components.every((component) => component.ready) ? queryStatus() : { ready: false, api, components };
     },
   };
 }

@@ -7,7 +7,7 @@ import { replaceCertificate } from '../cluster/cluster-pki.js';
 import { apiUrl } from '../cluster/topology.js';
 import type { ClusterStatus, ControlAction } from '../control/contract.js';
 import { startReconfigurer } from '../reconfigure/reconfigurer.js';
-import { supervisorService } from '../service/service.js';
+import { createSupervisorService } from '../service/service.js';
 import { blockRanges, unblockRanges } from './closed-ranges.js';
 import type { ManagedProcess, ProcessHost } from './managed-process.js';
 import { createProber, type Prober, statusFromNotification } from './prober.js';
@@ -18,7 +18,7 @@ import { createProgress } from './progress.js';
  * Shutdown stops components in stages. The next stage begins after this time, even if some components have
  * not exited.
  */
-const stageMsMax = 1_000;
+const stageTimeoutMs = 1_000;
 
 export interface SupervisorOptions {
   readonly cluster: ClusterOptions;
@@ -64,24 +64,24 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
   const usesHostNetwork = options.pidNamespace === undefined;
   if (usesHostNetwork) await blockRanges(context.world, cluster);
   const getReportedStatuses = () => processes.all.map(statusFromNotification);
-  const progress = createProgress(context.world.timers, getReportedStatuses, () => status(), apiUrl(cluster));
+  const progress = createProgress(context.world.timers, getReportedStatuses, () => getStatus(), apiUrl(cluster));
   const host = { ...options.host, tracer: context.telemetry.tracer, onChange: progress.notifyChanged };
   const prober = createProber(context, { tls, cluster });
   const processes: Processes = new Processes(host, { cluster, prober, onReconfigured });
-  let stopped: Promise<void> | undefined;
+  let pendingShutdown: Promise<void> | undefined;
   let resolveDone: () => void = () => {};
   const done = new Promise<void>((resolve) => {
     resolveDone = resolve;
   });
 
-  const status = async () => {
+  const getStatus = async () => {
     const currentStatus = await queryClusterStatus(processes, prober);
     const { pidNamespace } = options;
     return pidNamespace === undefined ? currentStatus : { ...currentStatus, pidNamespace };
   };
   const shutdown = () => {
-    stopped ??= stopEverything().finally(resolveDone);
-    return stopped;
+    pendingShutdown ??= stopEverything().finally(resolveDone);
+    return pendingShutdown;
   };
   const stopEverything = async () => {
     await reconfigurer.stop();
@@ -92,12 +92,12 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
     if (usesHostNetwork) await unblockRanges(context.world, cluster);
   };
   const reconfigurer = startReconfigurer({ context, tls, cluster, driver: processes });
-  const service = supervisorService(context, {
+  const service = createSupervisorService(context, {
     get specs() {
       return processes.all.map(({ spec }) => spec);
     },
     reconfigurer,
-    status,
+    status: getStatus,
     isDown: async (name) => (processes.find(name)?.state ?? 'running') !== 'running',
     progress: progress.nextStatus,
     control: async (names, action, wholeNode) => {
@@ -129,21 +129,21 @@ export async function startSupervisor(options: SupervisorOptions): Promise<Super
  */
 async function stopInOrder({ timers }: World, processes: readonly ManagedProcess[]): Promise<void> {
   const stageOf = ({ spec }: ManagedProcess) => stopStageOf(spec.kind);
-  const stops: Promise<void>[] = [];
+  const allStops: Promise<void>[] = [];
   for (let stage = 0; stage <= Math.max(...processes.map(stageOf)); stage += 1) {
-    const stopping = processes
+    const stageStops = processes
       .filter((component) => stageOf(component) === stage)
       .map((component) => component.stop(stopGraceMs));
-    stops.push(...stopping);
+    allStops.push(...stageStops);
     await new Promise<void>((resolve) => {
-      const timeout = timers.setTimeout(resolve, stageMsMax);
-      void Promise.allSettled(stopping).then(() => {
+      const timeout = timers.setTimeout(resolve, stageTimeoutMs);
+      void Promise.allSettled(stageStops).then(() => {
         timeout.cancel();
         resolve();
       });
     });
   }
-  await Promise.all(stops);
+  await Promise.all(allStops);
 }
 
 interface ControlDependencies {

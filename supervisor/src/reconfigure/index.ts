@@ -1,5 +1,5 @@
 export { labelsAndTaintsPatch } from './given-labels.js';
-export { connectMembers, type StoreMembers } from './members.js';
+export { connectMembers, type MembershipClient } from './members.js';
 export { type Reconfigurer, startReconfigurer } from './reconfigurer.js';
 export {
   beginChange,

@@ -15,21 +15,21 @@ export interface ScalableKind {
    */
   readonly max: number;
   /** Which settings an instance accepts: node settings, such as labels, or a custom program. */
-  readonly takes?: 'node' | 'program';
+  readonly settingsType?: 'node' | 'program';
 }
 
 export const scalableKinds: readonly ScalableKind[] = [
-  { kind: 'kubelet', displayName: 'node', configField: 'nodes', min: 1, max: nodesMax, takes: 'node' },
+  { kind: 'kubelet', displayName: 'node', configField: 'nodes', min: 1, max: nodesMax, settingsType: 'node' },
   { kind: 'etcd-raft', displayName: 'member', configField: 'members', min: 1, max: membersMax },
   { kind: 'apiserver', displayName: 'apiserver', configField: 'apiservers', min: 1, max: 10 },
-  { kind: 'scheduler', displayName: 'scheduler', configField: 'schedulers', min: 0, max: 10, takes: 'program' },
+  { kind: 'scheduler', displayName: 'scheduler', configField: 'schedulers', min: 0, max: 10, settingsType: 'program' },
   {
     kind: 'controller-manager',
     displayName: 'controller-manager',
     configField: 'controllerManagers',
     min: 0,
     max: 10,
-    takes: 'program',
+    settingsType: 'program',
   },
 ];
 

@@ -2,7 +2,7 @@
 
 import { WireError } from '@kubelab/wire';
 import { components } from '../cluster/topology.js';
-import { connectMembers, type MemberAddress, type StoreMember, type StoreMembers } from './members.js';
+import { connectMembers, type MemberAddress, type StoreMember, type MembershipClient } from './members.js';
 import type { Step, StepDependencies } from './step.js';
 
 /** Returns the reason why a member must not leave now, or undefined if the others keep a quorum. */
@@ -19,21 +19,21 @@ export function findQuorumProblem(members: readonly StoreMember[], name: string)
   );
 }
 
-interface Store {
-  readonly client: StoreMembers;
+interface Membership {
+  readonly client: MembershipClient;
   readonly members: readonly StoreMember[];
   /** The instance's entry in the etcd member list, if any. */
-  readonly self: StoreMember | undefined;
+  readonly targetMember: StoreMember | undefined;
   readonly address: MemberAddress | undefined;
 }
 
-async function withStore<T>(dependencies: StepDependencies, use: (store: Store) => Promise<T>): Promise<T> {
+async function withMembership<T>(dependencies: StepDependencies, action: (store: Membership) => Promise<T>): Promise<T> {
   const specs = components(dependencies.cluster()).filter(({ kind }) => kind === 'etcd-raft');
   const client = connectMembers(dependencies.context, dependencies.tls, specs);
   const isTarget = ({ name }: { readonly name: string }) => name === dependencies.name;
   try {
     const members = await client.list();
-    return await use({ client, members, self: members.find(isTarget), address: specs.find(isTarget) });
+    return await action({ client, members, targetMember: members.find(isTarget), address: specs.find(isTarget) });
   } finally {
     await client.close();
   }
@@ -42,7 +42,7 @@ async function withStore<T>(dependencies: StepDependencies, use: (store: Store) 
 /** Returns the reason why a member cannot join or leave now, or undefined. */
 export async function findMemberChangeProblem(dependencies: StepDependencies): Promise<string | undefined> {
   try {
-    return await withStore(dependencies, async ({ members }) => findQuorumProblem(members, dependencies.name));
+    return await withMembership(dependencies, async ({ members }) => findQuorumProblem(members, dependencies.name));
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return (
@@ -56,8 +56,8 @@ export function addLearnerStep(dependencies: StepDependencies): Step {
   return {
     text: `add ${dependencies.name} to etcd as a non-voting learner`,
     run: () =>
-      withStore(dependencies, async ({ client, self, address }) => {
-        if (self === undefined && address !== undefined) await client.addLearner(address);
+      withMembership(dependencies, async ({ client, targetMember, address }) => {
+        if (targetMember === undefined && address !== undefined) await client.addLearner(address);
         return undefined;
       }),
   };
@@ -67,11 +67,11 @@ export function promoteStep(dependencies: StepDependencies): Step {
   return {
     text: `promote ${dependencies.name} to a voter, once it has caught up`,
     run: () =>
-      withStore(dependencies, async ({ client, self }) => {
-        if (self === undefined)
+      withMembership(dependencies, async ({ client, targetMember }) => {
+        if (targetMember === undefined)
           return `${dependencies.name} is no longer an etcd member; replace or remove it`;
-        if (self.isLearner && !self.isHealthy) return `${dependencies.name} is not following the leader`;
-        if (self.isLearner) await client.promote(self.id);
+        if (targetMember.isLearner && !targetMember.isHealthy) return `${dependencies.name} is not following the leader`;
+        if (targetMember.isLearner) await client.promote(targetMember.id);
         return undefined;
       }),
   };
@@ -85,15 +85,15 @@ export function removeMemberStep(dependencies: StepDependencies): Step {
   return {
     text: `remove ${dependencies.name} from the etcd cluster`,
     run: () =>
-      withStore(dependencies, async ({ client, members, self }) => {
+      withMembership(dependencies, async ({ client, members, targetMember }) => {
         const problem = findQuorumProblem(members, dependencies.name);
-        if (self === undefined || problem !== undefined) return problem;
-        const successor = members.find((member) => member !== self && member.isHealthy && !member.isLearner);
-        if (self.isLeader && successor !== undefined) {
+        if (targetMember === undefined || problem !== undefined) return problem;
+        const successor = members.find((member) => member !== targetMember && member.isHealthy && !member.isLearner);
+        if (targetMember.isLeader && successor !== undefined) {
           await client.moveLeader(successor.id);
           return `${successor.name} takes over as leader`;
         }
-        await client.remove(self.id);
+        await client.remove(targetMember.id);
         return undefined;
       }),
   };

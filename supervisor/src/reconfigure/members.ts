@@ -25,30 +25,30 @@ export interface StoreMember extends Pick<Member, 'id' | 'isLearner'> {
  * Lists and changes the etcd members. Calls reject with WireError on failure, including when etcd has no
  * leader.
  */
-export interface StoreMembers {
+export interface MembershipClient {
   list(): Promise<StoreMember[]>;
   addLearner(member: MemberAddress): Promise<void>;
   /** Rejects while the learner has not caught up. */
   promote(id: string): Promise<void>;
   remove(id: string): Promise<void>;
-  moveLeader(to: string): Promise<void>;
+  moveLeader(memberId: string): Promise<void>;
   close(): Promise<void>;
 }
 
-const urlOf = ({ listen }: MemberAddress) => `https://${addressText(listen)}`;
+const peerUrlOf = ({ listen }: MemberAddress) => `https://${addressText(listen)}`;
 
 export function connectMembers(
   context: WireContext,
   tls: TlsMaterial,
   addresses: readonly MemberAddress[],
-): StoreMembers {
+): MembershipClient {
   const connections = addresses.map((member) => {
     const client = dialWire(context, { addresses: [member.listen], tls, to: member.name });
     const call = async (method: string, head: object, deadlineMs: number) =>
       (await client.request(method, { head, payload: noBytes }, { deadlineMs })).head;
     return { ...member, client, call };
   });
-  const statusOf = async (connection: (typeof connections)[number]) => {
+  const queryStatus = async (connection: (typeof connections)[number]) => {
     const status = await connection.call('store.status', {}, responseTimeoutMs).catch((error: unknown) => {
       if (!(error instanceof WireError)) throw error;
     });
@@ -57,7 +57,7 @@ export function connectMembers(
   };
   let leaderConnection: (typeof connections)[number] | undefined;
   const pollMembers = async () => {
-    const statuses = await Promise.all(connections.map(statusOf));
+    const statuses = await Promise.all(connections.map(queryStatus));
     leaderConnection = statuses
       .filter(({ leadsInTerm: leaderTerm }) => leaderTerm > 0)
       .sort((a, b) => b.leadsInTerm - a.leadsInTerm)[0]?.connection;
@@ -74,13 +74,13 @@ export function connectMembers(
       const head = await callLeader('store.memberList', {});
       const members: Member[] = isRecord(head) && Array.isArray(head.members) ? head.members : [];
       return members.map(({ id, isLearner, peerUrls }) => {
-        const memberStatus = statuses.find(({ connection }) => peerUrls.includes(urlOf(connection)));
+        const memberStatus = statuses.find(({ connection }) => peerUrls.includes(peerUrlOf(connection)));
         const name = memberStatus?.connection.name ?? peerUrls.join(',');
         const isLeader = memberStatus !== undefined && memberStatus.connection === leaderConnection;
         return { id, name, isLearner, isLeader, isHealthy: memberStatus?.isHealthy === true };
       });
     },
-    addLearner: async (member) => void (await callLeader('store.memberAddLearner', { url: urlOf(member) })),
+    addLearner: async (member) => void (await callLeader('store.memberAddLearner', { url: peerUrlOf(member) })),
     promote: async (id) => void (await callLeader('store.memberPromote', { id })),
     remove: async (id) => void (await callLeader('store.memberRemove', { id })),
     moveLeader: async (id) => void (await callLeader('store.moveLeader', { id })),

@@ -30,15 +30,15 @@ function formatNames(names: readonly string[]): string {
   return `${names.slice(0, namesShownMax).join(', ')}${omittedCount > 0 ? ` and ${omittedCount} more` : ''}`;
 }
 
-function withApi<T>(dependencies: StepDependencies, use: (client: Client) => Promise<T>): Promise<T> {
-  return withApiClient(dependencies.context, { cluster: dependencies.cluster(), tls: dependencies.tls }, use);
+function withApi<T>(dependencies: StepDependencies, action: (client: Client) => Promise<T>): Promise<T> {
+  return withApiClient(dependencies.context, { cluster: dependencies.cluster(), tls: dependencies.tls }, action);
 }
 
 async function listPodsOnNode(client: Client, nodeName: string): Promise<Pod[]> {
   return (await client.for<Pod>(podKind).list({ fieldSelector: `spec.nodeName=${nodeName}` })).items;
 }
 
-async function volumesOn(client: Client, nodeName: string): Promise<PersistentVolume[]> {
+async function listLocalVolumes(client: Client, nodeName: string): Promise<PersistentVolume[]> {
   const { items } = await client.for<PersistentVolume>(knownKind('', 'v1', 'PersistentVolume')).list();
   return items.filter(isLocallyProvisioned).filter((volume) => isPinnedToNode(volume, nodeName));
 }
@@ -60,10 +60,10 @@ function isPinnedToNode({ spec }: PersistentVolume, nodeName: string): boolean {
 export function findNodeRemovalProblem(dependencies: StepDependencies): Promise<string | undefined> {
   const { name } = dependencies;
   return withApi(dependencies, async (client) => {
-    const unmanaged = (await listPodsOnNode(client, name)).filter(
+    const unmanagedPods = (await listPodsOnNode(client, name)).filter(
       (pod) => !isFinished(pod) && controllerKindOf(pod) === undefined,
     );
-    const claimNames = (await volumesOn(client, name))
+    const claimNames = (await listLocalVolumes(client, name))
       .filter(
         ({ spec, status }) =>
           status?.phase !== 'Released' || spec?.persistentVolumeReclaimPolicy !== 'Delete',
@@ -72,9 +72,9 @@ export function findNodeRemovalProblem(dependencies: StepDependencies): Promise<
         spec?.claimRef ? `${spec.claimRef.namespace}/${spec.claimRef.name}` : metadata.name,
       );
     const losses = [
-      ...(unmanaged.length === 0
+      ...(unmanagedPods.length === 0
         ? []
-        : [`pods that no controller would replace (${formatNames(unmanaged.map(keyOf))})`]),
+        : [`pods that no controller would replace (${formatNames(unmanagedPods.map(keyOf))})`]),
       ...(claimNames.length === 0 ? [] : [`the local volumes bound to PVCs (${formatNames(claimNames)})`]),
     ];
     if (losses.length === 0) return undefined;
@@ -117,10 +117,10 @@ export function drainStep(dependencies: StepDependencies): Step {
       return `${refusal} 'kubelab remove ${name} --force' does not wait, and deletes its local volumes`;
     // Waits until pods have terminated, not until they are gone, which finalizers can delay. Does not wait if
     // the kubelet is down, because no pod would be reported as terminated.
-    const terminating = pods.filter((pod) => !isFinished(pod));
-    if (terminating.length === 0 || clock.monotonicMs() > giveUpAtMs || !(await driver.isReady(name)))
+    const terminatingPods = pods.filter((pod) => !isFinished(pod));
+    if (terminatingPods.length === 0 || clock.monotonicMs() > giveUpAtMs || !(await driver.isReady(name)))
       return undefined;
-    return `pods are terminating: ${formatNames(terminating.map(keyOf))}`;
+    return `pods are terminating: ${formatNames(terminatingPods.map(keyOf))}`;
   };
   return { text: `cordon ${name} and evict its pods`, run: () => withApi(dependencies, evictAll) };
 }
@@ -161,7 +161,7 @@ export function eraseNodeStep(dependencies: StepDependencies): Step {
   const { name, driver } = dependencies;
   const run = async () => {
     const volumes = dependencies.deletesVolumes()
-      ? await withApi(dependencies, (client) => volumesOn(client, name))
+      ? await withApi(dependencies, (client) => listLocalVolumes(client, name))
       : [];
     await driver.erase(
       name,

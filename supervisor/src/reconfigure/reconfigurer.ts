@@ -28,7 +28,7 @@ export class Reconfigurer implements Reconfiguration {
    * possible instance names.
    */
   readonly #progressByName = new Map<string, ChangeProgress>();
-  readonly #working = new Set<string>();
+  readonly #changingInstances = new Set<string>();
   readonly #forcedRemovals = new Map<string, { readonly deletesVolumes: boolean }>();
   readonly #serializeWrite = createSerialQueue();
   /** Serializes membership steps, so that nothing changes between a step's quorum check and its change. */
@@ -117,8 +117,8 @@ export class Reconfigurer implements Reconfiguration {
 
   #startPendingChanges(): void {
     for (const [name, { phase }] of Object.entries(this.#cluster.own ?? {})) {
-      if (phase === undefined || this.#working.has(name)) continue;
-      this.#working.add(name);
+      if (phase === undefined || this.#changingInstances.has(name)) continue;
+      this.#changingInstances.add(name);
       void this.#runChange(name);
     }
   }
@@ -151,7 +151,7 @@ export class Reconfigurer implements Reconfiguration {
       await this.#retryUntilDone(finishPhase, isPhaseCurrent, reportProgress);
     }
     this.#progressByName.set(name, { name, steps: startedSteps, done: !this.#isStopped });
-    this.#working.delete(name);
+    this.#changingInstances.delete(name);
     this.#forcedRemovals.delete(name);
   }
 

@@ -39,7 +39,7 @@ export function stepsOf(
     if (kind === 'etcd-raft') return [addLearnerStep(dependencies), createStartStep(dependencies), promoteStep(dependencies)];
     return kind === 'kubelet' ? [createStartStep(dependencies), labelNodeStep(dependencies)] : [createStartStep(dependencies)];
   }
-  const stopStep = stop(dependencies, phase === 'replacing' ? 'replace' : 'remove');
+  const stopStep = createStopStep(dependencies, phase === 'replacing' ? 'replace' : 'remove');
   if (kind === 'etcd-raft')
     return [createPeerReloadStep(dependencies), removeMemberStep(dependencies), stopStep, createEraseStep(dependencies)];
   if (kind === 'kubelet')
@@ -76,7 +76,7 @@ function createPeerReloadStep({ name, context }: StepDependencies): Step {
   };
 }
 
-function stop(dependencies: StepDependencies, action: 'remove' | 'replace'): Step {
+function createStopStep(dependencies: StepDependencies, action: 'remove' | 'replace'): Step {
   const targets = affectedNames(dependencies);
   let isRecorded = false;
   return {

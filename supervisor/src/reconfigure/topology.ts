@@ -67,9 +67,9 @@ function toRecordUnlessEmpty<T>(entries: readonly [string, T][]): Record<string,
 
 /** Leaves whole kinds out. Throws UsageError for a kind that every cluster needs. */
 export function withoutKinds<T extends TopologyOptions>(cluster: T, kinds: readonly string[]): T {
-  const wrong = kinds.find((kind) => !optionalKinds.some((optional) => optional === kind));
-  if (wrong !== undefined)
-    throw new UsageError(`only ${optionalKinds.join(', ')} can be omitted, not '${wrong}'`, 2);
+  const invalidKind = kinds.find((kind) => !optionalKinds.some((optional) => optional === kind));
+  if (invalidKind !== undefined)
+    throw new UsageError(`only ${optionalKinds.join(', ')} can be omitted, not '${invalidKind}'`, 2);
   return kinds.reduce((nextCluster, kind) => withNumbers(nextCluster, kind, []), cluster);
 }
 
@@ -114,15 +114,15 @@ export interface StartedChange {
 /** Returns the topology at the beginning of a change. Throws UsageError if the topology does not allow it. */
 export function beginChange(cluster: ClusterOptions, change: Change): StartedChange {
   const kind = change.action === 'add' ? change.kind : kindOf(cluster, change.name);
-  const started = change.action === 'add' ? beginAddition(cluster, kind, change.own) : beginRemoval(cluster, kind, change);
-  if (kind !== 'etcd-raft') return started;
+  const startedChange = change.action === 'add' ? beginAddition(cluster, kind, change.own) : beginRemoval(cluster, kind, change);
+  if (kind !== 'etcd-raft') return startedChange;
   // Removals are always allowed, because an unfinished change may be blocked until a member is removed.
   const changingMember = instanceNames(cluster, kind).find((name) => cluster.own?.[name]?.phase !== undefined);
   if (changingMember !== undefined && change.action === 'add')
     throw new UsageError(
       `members are added one at a time, and ${changingMember} is still ${cluster.own?.[changingMember]?.phase}; 'kubelab status' shows what it is waiting for`,
     );
-  return { ...started, cluster: withoutEtcdBootstrap(started.cluster) };
+  return { ...startedChange, cluster: withoutEtcdBootstrap(startedChange.cluster) };
 }
 
 function kindOf(cluster: TopologyOptions, name: string): ComponentKind {
@@ -137,10 +137,10 @@ function kindOf(cluster: TopologyOptions, name: string): ComponentKind {
 
 function beginAddition(cluster: ClusterOptions, kind: string, settings: InstanceSettings): StartedChange {
   const currentNumbers = instanceNumbers(cluster, kind);
-  const scaling = findScalableKind(kind);
-  if (scaling === undefined) return addOmittedKind(cluster, kind);
-  if (currentNumbers.length >= scaling.max)
-    throw new UsageError(`a cluster can have at most ${scaling.max} ${scaling.displayName}s`);
+  const scalableKind = findScalableKind(kind);
+  if (scalableKind === undefined) return addOmittedKind(cluster, kind);
+  if (currentNumbers.length >= scalableKind.max)
+    throw new UsageError(`a cluster can have at most ${scalableKind.max} ${scalableKind.displayName}s`);
   const numbers = resizedNumbers(cluster, kind, currentNumbers.length + 1);
   const name = nameOf(descriptionOf(kind), numbers.at(-1) ?? 0);
   const grownCluster = withNumbers(cluster, kind, numbers);
@@ -162,20 +162,20 @@ function beginRemoval(
 ): StartedChange {
   if (action === 'replace' && kind !== 'etcd-raft')
     throw new UsageError(`only etcd members can be replaced; remove ${name} and add another one`, 2);
-  const scaling = findScalableKind(kind);
-  if (scaling === undefined) {
+  const scalableKind = findScalableKind(kind);
+  if (scalableKind === undefined) {
     const removableKinds = scalableKinds.map(({ displayName }) => `${displayName}s`).join(', ');
     throw new UsageError(
       `only ${removableKinds} can be removed; 'kubelab stop ${name}' stops ${name} without removing it`,
     );
   }
-  const staying = instanceNames(cluster, kind).filter(
+  const remainingNames = instanceNames(cluster, kind).filter(
     (other) => other !== name && cluster.own?.[other]?.phase === undefined,
   );
-  if (staying.length < scaling.min) {
+  if (remainingNames.length < scalableKind.min) {
     const remedy =
       action === 'replace' ? "restore a backup with 'kubelab restore FILE'" : 'add another one first';
-    throw new UsageError(`${name} is the last ${scaling.displayName}; ${remedy}`);
+    throw new UsageError(`${name} is the last ${scalableKind.displayName}; ${remedy}`);
   }
   return { cluster: withPhase(cluster, name, action === 'replace' ? 'replacing' : 'leaving'), names: [name] };
 }

@@ -1,6 +1,6 @@
 import type { Socket as UdpSocket } from 'node:dgram';
 import type { Server } from 'node:net';
-import type { ToInside, ToOutside } from './contract.js';
+import type { MessageToInside, MessageToOutside } from './contract.js';
 
 /** A listening TCP socket or a bound UDP socket, in the network outside the namespaces. */
 export type OutsideSocket = Server | UdpSocket;
@@ -10,9 +10,9 @@ export type OutsideSocket = Server | UdpSocket;
  * host.
  */
 export interface Channel {
-  send(message: ToOutside): void;
+  send(message: MessageToOutside): void;
   /** `socket` comes with messages of the type `port`. */
-  onMessage(handler: (message: ToInside, socket: OutsideSocket | undefined) => void): void;
+  onMessage(handler: (message: MessageToInside, socket: OutsideSocket | undefined) => void): void;
   /** Calls the handler when the process outside has exited. */
   onClosed(handler: () => void): void;
 }

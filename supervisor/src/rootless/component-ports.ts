@@ -8,8 +8,8 @@ import type { PublishedAddress } from './contract.js';
  * and on the host.
  */
 export function componentAddresses(cluster: ClusterOptions): PublishedAddress[] {
-  const supervisor = ports(cluster.port).supervisor.port;
-  const allPorts = [...components(cluster).flatMap((spec) => spec.ports), supervisor];
+  const supervisorPort = ports(cluster.port).supervisor.port;
+  const allPorts = [...components(cluster).flatMap((spec) => spec.ports), supervisorPort];
   return allPorts.map((port) => ({ host: '127.0.0.1', port, protocol: 'TCP', service: '' }));
 }
 

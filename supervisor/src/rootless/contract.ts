@@ -22,7 +22,7 @@ export interface PublishedAddress extends Address {
   readonly service: string;
 }
 
-export type ToInside =
+export type MessageToInside =
   /**
    * Comes with a listening socket (a bound one for UDP). The inside forwards its connections, or its
    * datagrams, to the same address.
@@ -33,7 +33,7 @@ export type ToInside =
   /** Shuts the cluster down gracefully. */
   | { readonly type: 'shutdown' };
 
-export type ToOutside =
+export type MessageToOutside =
   /** The supervisor runs. The outside may send sockets. */
   | { readonly type: 'started' }
   /** Requests a listening socket. The response is `port` or `refused`. */

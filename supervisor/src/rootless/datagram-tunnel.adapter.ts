@@ -8,23 +8,23 @@ const prefixBytes = 2;
  * prefix, as for DNS over TCP. The stream is destroyed when it ends or the UDP socket fails. Datagrams are
  * dropped while the stream's write buffer is full.
  */
-export function relayDatagrams(stream: Socket, udp: UdpSocket): void {
+export function relayDatagrams(stream: Socket, udpSocket: UdpSocket): void {
   let pendingBytes: Buffer = Buffer.alloc(0);
   stream.on('data', (data: Buffer) => {
     pendingBytes = Buffer.concat([pendingBytes, data]);
     while (pendingBytes.length >= prefixBytes && pendingBytes.length >= prefixBytes + pendingBytes.readUInt16BE()) {
       const datagramEnd = prefixBytes + pendingBytes.readUInt16BE();
-      udp.send(pendingBytes.subarray(prefixBytes, datagramEnd));
+      udpSocket.send(pendingBytes.subarray(prefixBytes, datagramEnd));
       pendingBytes = pendingBytes.subarray(datagramEnd);
     }
   });
-  udp.on('message', (message) => {
+  udpSocket.on('message', (message) => {
     if (stream.writableNeedDrain) return;
     const lengthPrefix = Buffer.alloc(prefixBytes);
     lengthPrefix.writeUInt16BE(message.length);
     stream.write(Buffer.concat([lengthPrefix, message]));
   });
   // The other machine has refused a datagram.
-  udp.on('error', () => stream.destroy());
+  udpSocket.on('error', () => stream.destroy());
   stream.once('end', () => stream.destroy());
 }

@@ -5,7 +5,7 @@ import { connect, isIPv4, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { containsIp, parseCidr, parseIp } from '@kubelab/api';
 import { tryPort } from '@kubelab/cloud-controller-manager';
-import { type Address, surviveAcceptErrors } from '@kubelab/world';
+import { type Address, ignoreAcceptErrors } from '@kubelab/world';
 import { addressAttemptTimeoutMs } from '@kubelab/world/helpers';
 import { relayDatagrams } from './datagram-tunnel.adapter.js';
 import { join } from './join.adapter.js';
@@ -58,7 +58,7 @@ export async function serveEgress(socketPath: string, clusterRanges: readonly st
   });
   process.umask(previousUmask);
   await listenResult;
-  surviveAcceptErrors(server);
+  ignoreAcceptErrors(server);
   return {
     close: async () => {
       for (const socket of sockets) socket.destroy();
@@ -70,8 +70,8 @@ export async function serveEgress(socketPath: string, clusterRanges: readonly st
 
 /** Parses HOST:PORT or [IPv6]:PORT. Pure. */
 export function parseAuthority(authority: string): Address | undefined {
-  const [, v6, hostname, portText] = /^(?:\[([0-9a-fA-F:.]+)\]|([\w.-]+)):(\d{1,5})$/.exec(authority) ?? [];
-  const host = v6 ?? hostname;
+  const [, ipv6Host, hostname, portText] = /^(?:\[([0-9a-fA-F:.]+)\]|([\w.-]+)):(\d{1,5})$/.exec(authority) ?? [];
+  const host = ipv6Host ?? hostname;
   const port = Number(portText);
   return host === undefined || port < 1 || port > 65_535 ? undefined : { host, port };
 }
@@ -120,12 +120,12 @@ function handleConnect(
 
 const establishedResponse = 'HTTP/1.1 200 Connection established\r\n\r\n';
 const errorResponse = (status: string) => `HTTP/1.1 ${status}\r\nconnection: close\r\n\r\n`;
-const statusOf = ({ code = '' }: NodeJS.ErrnoException) =>
+const statusForError = ({ code = '' }: NodeJS.ErrnoException) =>
   `502 ${/^[A-Z_]+$/.test(code) ? code : 'Bad Gateway'}`;
 
 function openUdpTunnel(client: Socket, { host, port }: Address): void {
   const udp = createSocket(host.includes(':') ? 'udp6' : 'udp4');
-  const onError = (error: Error) => void client.end(errorResponse(statusOf(error))).resume();
+  const onError = (error: Error) => void client.end(errorResponse(statusForError(error))).resume();
   client.once('close', () => udp.close());
   client.setTimeout(idleTimeoutMs, () => client.destroy());
   udp.once('error', onError);
@@ -138,27 +138,27 @@ function openUdpTunnel(client: Socket, { host, port }: Address): void {
 }
 
 function openTcpTunnel(client: Socket, target: Address): void {
-  const server = connect({
+  const upstream = connect({
     ...target,
     allowHalfOpen: true,
     autoSelectFamilyAttemptTimeout: addressAttemptTimeoutMs,
   });
   const refuse = (status: string) => {
-    server.destroy();
+    upstream.destroy();
     client.end(errorResponse(status));
   };
-  const onError = (error: Error) => refuse(statusOf(error));
-  const onClientClose = () => server.destroy();
-  server.setTimeout(connectTimeoutMs, () => refuse('504 Gateway Timeout'));
-  server.once('error', onError);
+  const onError = (error: Error) => refuse(statusForError(error));
+  const onClientClose = () => upstream.destroy();
+  upstream.setTimeout(connectTimeoutMs, () => refuse('504 Gateway Timeout'));
+  upstream.once('error', onError);
   client.once('close', onClientClose);
-  server.once('connect', () => {
-    server.off('error', onError);
+  upstream.once('connect', () => {
+    upstream.off('error', onError);
     client.off('close', onClientClose);
-    server.setTimeout(0);
-    server.removeAllListeners('timeout');
-    server.setTimeout(idleTimeoutMs, () => server.destroy());
+    upstream.setTimeout(0);
+    upstream.removeAllListeners('timeout');
+    upstream.setTimeout(idleTimeoutMs, () => upstream.destroy());
     client.write(establishedResponse);
-    join(client, server);
+    join(client, upstream);
   });
 }

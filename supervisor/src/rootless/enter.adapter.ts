@@ -39,12 +39,12 @@ export async function spawnInNamespaces(options: NamespaceSpawnOptions): Promise
   const { idMappings, env, workingDirectory, outputPath } = options;
   const [program = '', ...args] = buildCommandLine(options);
   const outputFd = outputPath === undefined ? undefined : openSync(outputPath, 'a', 0o600);
-  const sink = outputFd ?? 'ignore';
+  const outputTarget = outputFd ?? 'ignore';
   const child = spawn(program, args, {
     cwd: workingDirectory,
     env: { ...env, PATH: `${env.PATH ?? ''}:${systemPath}` },
     detached: true, // Ctrl-C at the terminal reaches only this process, which ends the cluster gracefully.
-    stdio: ['ignore', sink, sink, 'ipc', 'pipe'],
+    stdio: ['ignore', outputTarget, outputTarget, 'ipc', 'pipe'],
   });
   if (outputFd !== undefined) closeSync(outputFd);
   const handshakePipe = child.stdio[4] as Duplex;
@@ -62,7 +62,7 @@ export async function spawnInNamespaces(options: NamespaceSpawnOptions): Promise
 }
 
 function buildCommandLine({ idMappings, command, cluster, launcher = [] }: NamespaceSpawnOptions): string[] {
-  const user =
+  const userNamespaceArgs =
     idMappings === undefined ? [] : [existsSync(bundledUnsharePath) ? bundledUnsharePath : 'unshare', '--user', '--'];
   // The script is passed as text: before its ids are mapped, root's shell cannot read other users' folders.
   const script = readFileSync(assetPath('enter.sh'), 'utf8');
@@ -70,7 +70,7 @@ function buildCommandLine({ idMappings, command, cluster, launcher = [] }: Names
     cluster === undefined
       ? ['--']
       : ['--net', '--', '/bin/sh', assetPath('init.sh'), cluster.dataDirectory, cluster.ranges.join(' ')];
-  return [...launcher, ...user, '/bin/sh', '-c', script, 'kubelab', ...networkArgs, ...command];
+  return [...launcher, ...userNamespaceArgs, '/bin/sh', '-c', script, 'kubelab', ...networkArgs, ...command];
 }
 
 /** Deletes a folder with files that belong to users of the cluster's containers. */

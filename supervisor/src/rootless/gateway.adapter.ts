@@ -1,8 +1,8 @@
 import { connect, Server, type Socket } from 'node:net';
-import { type Address, resetSocket, surviveAcceptErrors, type World } from '@kubelab/world';
+import { type Address, resetSocket, ignoreAcceptErrors, type World } from '@kubelab/world';
 import type { OutsideSocket } from './channel.adapter.js';
 import { join } from './join.adapter.js';
-import { serveDatagramsOutside } from './udp-gateway.adapter.js';
+import { forwardDatagrams } from './udp-gateway.adapter.js';
 
 /** Limit of concurrent connections per port. Further ones are closed. */
 const connectionsMax = 4_096;
@@ -13,15 +13,15 @@ const connectTimeoutMs = 5_000;
  * namespace. Returns a function that closes the socket. Open TCP connections continue, because they outlive
  * their Service.
  */
-export function serveOutside(world: World, socket: OutsideSocket, target: Address): () => void {
+export function forwardHostSocket(world: World, socket: OutsideSocket, target: Address): () => void {
   return socket instanceof Server
     ? serveConnections(socket, target)
-    : serveDatagramsOutside(world, socket, target);
+    : forwardDatagrams(world, socket, target);
 }
 
 function serveConnections(server: Server, target: Address): () => void {
   server.maxConnections = connectionsMax;
-  surviveAcceptErrors(server);
+  ignoreAcceptErrors(server);
   // A server that is passed over IPC loses allowHalfOpen. Without that option, clients that close their side
   // first would lose the response.
   Reflect.set(server, 'allowHalfOpen', true);
@@ -33,21 +33,21 @@ function forwardConnection(client: Socket, { host, port }: Address): void {
   // A client may reset its connection before the connection to the target is open.
   client.on('error', () => client.destroy());
   client.pause();
-  const server = connect({ host, port, allowHalfOpen: true });
-  const isUpstreamOpen = () => !server.connecting && !server.destroyed;
-  server.setTimeout(connectTimeoutMs, () => {
-    if (!isUpstreamOpen()) server.destroy(new Error('no response'));
+  const upstream = connect({ host, port, allowHalfOpen: true });
+  const isUpstreamOpen = () => !upstream.connecting && !upstream.destroyed;
+  upstream.setTimeout(connectTimeoutMs, () => {
+    if (!isUpstreamOpen()) upstream.destroy(new Error('no response'));
   });
   client.once('close', () => {
-    if (!isUpstreamOpen()) server.destroy();
+    if (!isUpstreamOpen()) upstream.destroy();
   });
   // If nothing listens at the target, reset the client's connection, which is the closest thing to a refusal.
   const onRefused = () => resetSocket(client);
-  server.once('error', onRefused);
-  server.once('connect', () => {
-    server.off('error', onRefused);
-    server.setTimeout(0);
-    if (client.destroyed) server.destroy();
-    else join(client, server);
+  upstream.once('error', onRefused);
+  upstream.once('connect', () => {
+    upstream.off('error', onRefused);
+    upstream.setTimeout(0);
+    if (client.destroyed) upstream.destroy();
+    else join(client, upstream);
   });
 }

@@ -37,10 +37,10 @@ export function findFreeRange(...fileTexts: readonly string[]): string {
  * Returns the ID mappings for a non-root user: the user is root in the namespace, and the ranges of subuid(5)
  * follow from id 1 on. Without a range the result has one line. Pure.
  */
-export function subordinateMappings(subordinate: string, user: User): IdMapping[] {
+export function subordinateMappings(subuidText: string, user: User): IdMapping[] {
   const mappings: IdMapping[] = [{ inside: 0, outside: user.id, count: 1 }];
   let nextInsideId = 1;
-  for (const line of subordinate.split('\n')) {
+  for (const line of subuidText.split('\n')) {
     const [, owner = '', start = '', countText = ''] = rangeLinePattern.exec(line) ?? [];
     const count = Number(countText);
     if ((owner !== user.name && owner !== String(user.id)) || count === 0) continue;

@@ -16,7 +16,7 @@ export interface IdMappings {
   readonly users: readonly IdMapping[];
   readonly groups: readonly IdMapping[];
   /** Set if the user has only one id: instructions for getting subordinate ids. */
-  readonly single: string | undefined;
+  readonly singleIdAdvice: string | undefined;
 }
 
 /** Returns the UID and GID mappings that the current user may set up in a new user namespace. */
@@ -24,16 +24,16 @@ export async function findIdMappings(): Promise<IdMappings> {
   const user = currentUser();
   if (user.id === 0) return findRootMappings();
   const gid = process.getgid?.() ?? 0;
-  const [subuid, subgid] = [await readTextOrEmpty('/etc/subuid'), await readTextOrEmpty('/etc/subgid')];
-  const users = subordinateMappings(subuid, user);
+  const [subuidText, subgidText] = [await readTextOrEmpty('/etc/subuid'), await readTextOrEmpty('/etc/subgid')];
+  const users = subordinateMappings(subuidText, user);
   // /etc/subgid is keyed by user, not by group.
-  const groups = subordinateMappings(subgid, user).map((range) =>
+  const groups = subordinateMappings(subgidText, user).map((range) =>
     range.inside === 0 ? { ...range, outside: gid } : range,
   );
   const hasRange = users.length > 1 && groups.length > 1;
-  const single = await subordinateIdAdvice({ user, hasRange, range: findFreeRange(subuid, subgid) });
-  if (single === undefined) return { users, groups, single };
-  return { users: users.slice(0, 1), groups: groups.slice(0, 1), single };
+  const singleIdAdvice = await subordinateIdAdvice({ user, hasRange, range: findFreeRange(subuidText, subgidText) });
+  if (singleIdAdvice === undefined) return { users, groups, singleIdAdvice };
+  return { users: users.slice(0, 1), groups: groups.slice(0, 1), singleIdAdvice };
 }
 
 /** Root needs no ranges: with the capabilities SETUID and SETGID it can map the ids that it has itself. */
@@ -43,14 +43,14 @@ async function findRootMappings(): Promise<IdMappings> {
     return {
       users: [{ inside: 0, outside: 0, count: 1 }],
       groups: [{ inside: 0, outside: process.getgid?.() ?? 0, count: 1 }],
-      single: 'give root the capabilities SETUID and SETGID (docker: --cap-add SETUID --cap-add SETGID)',
+      singleIdAdvice: 'give root the capabilities SETUID and SETGID (docker: --cap-add SETUID --cap-add SETGID)',
     };
   const [users, groups] = [
     identityMappings(await readTextOrEmpty('/proc/self/uid_map')),
     identityMappings(await readTextOrEmpty('/proc/self/gid_map')),
   ];
   const hasRange = users.reduce((sum, { count }) => sum + count, 0) > 1;
-  return { users, groups, single: hasRange ? undefined : 'start kubelab outside of this user namespace' };
+  return { users, groups, singleIdAdvice: hasRange ? undefined : 'start kubelab outside of this user namespace' };
 }
 
 async function subordinateIdAdvice(options: {
@@ -100,10 +100,10 @@ export async function mapIds(pid: number, ids: IdMappings): Promise<void> {
   }
 }
 
-async function writeMaps(pid: number, { users, groups, single }: IdMappings): Promise<void> {
+async function writeMaps(pid: number, { users, groups, singleIdAdvice }: IdMappings): Promise<void> {
   const toMapLines = (mappings: readonly IdMapping[]) =>
     mappings.map(({ inside, outside, count }) => `${inside} ${outside} ${count}`);
-  if (single === undefined && currentUser().id !== 0) {
+  if (singleIdAdvice === undefined && currentUser().id !== 0) {
     const env = { PATH: systemPath };
     const toMapArgs = (mappings: readonly IdMapping[]) => toMapLines(mappings).flatMap((line) => line.split(' '));
     await runProgram('newuidmap', [String(pid), ...toMapArgs(users)], { env });
@@ -111,7 +111,7 @@ async function writeMaps(pid: number, { users, groups, single }: IdMappings): Pr
     return;
   }
   // Without newuidmap and newgidmap, users can map only their own id, and must first deny setgroups(2).
-  if (single !== undefined) await writeFile(`/proc/${pid}/setgroups`, 'deny');
+  if (singleIdAdvice !== undefined) await writeFile(`/proc/${pid}/setgroups`, 'deny');
   await writeFile(`/proc/${pid}/uid_map`, toMapLines(users).join('\n'));
   await writeFile(`/proc/${pid}/gid_map`, toMapLines(groups).join('\n'));
 }

@@ -11,7 +11,7 @@ import { channelToParent } from './channel.adapter.js';
 import { ComponentPorts } from './component-ports.js';
 import { egressSocketOf, type PublishedAddress } from './contract.js';
 import { podsCgroupRoot } from './control-groups.adapter.js';
-import { serveOutside } from './gateway.adapter.js';
+import { forwardHostSocket } from './gateway.adapter.js';
 import { readPidNamespace } from './pids.adapter.js';
 import { ServicePublisher } from './publisher.js';
 
@@ -26,14 +26,14 @@ export async function runInnerSupervisor(host: SupervisorHost, dataDirectory: st
   const { world } = host;
   const knownCluster = await loadKnownCluster(world, dataDirectory);
   if (knownCluster === undefined) throw new UsageError(`there is no cluster in ${dataDirectory}`);
-  const { cluster: stored, tls } = knownCluster;
+  const { cluster: storedCluster, tls } = knownCluster;
   const cluster = {
-    ...stored,
+    ...storedCluster,
     egressSocket: egressSocketOf(dataDirectory),
     cgroupRoot: await podsCgroupRoot(),
   };
   const paths = clusterPaths(dataDirectory);
-  const context = host.wireContext('supervisor', paths.supervisorLog);
+  const context = host.createWireContext('supervisor', paths.supervisorLog);
   const { log } = context.telemetry;
   const { node, root, childEnv: env } = host;
   const publish = (address: PublishedAddress) => channel.send({ type: 'publish', address });
@@ -65,7 +65,7 @@ export async function runInnerSupervisor(host: SupervisorHost, dataDirectory: st
     switch (message.type) {
       case 'port': {
         if (socket === undefined) return;
-        const closeSocket = serveOutside(world, socket, message.address);
+        const closeSocket = forwardHostSocket(world, socket, message.address);
         // An address without a Service belongs to a component.
         (message.address.service === '' ? componentPorts : publisher).onPublished(message.address, closeSocket);
         return;

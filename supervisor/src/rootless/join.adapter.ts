@@ -11,12 +11,12 @@ export function join(client: Socket, server: Socket): void {
     [client, server],
     [server, client],
   ] as const;
-  for (const [source, to] of directions) {
+  for (const [source, destination] of directions) {
     source.setNoDelay(true);
-    source.on('error', () => resetSocket(to));
+    source.on('error', () => resetSocket(destination));
     source.on('close', () => {
-      if (!source.readableEnded) to.destroy();
+      if (!source.readableEnded) destination.destroy();
     });
-    source.pipe(to);
+    source.pipe(destination);
   }
 }

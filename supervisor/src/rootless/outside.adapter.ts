@@ -2,7 +2,7 @@ import type { ChildProcess } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 import type { OutsideSocket } from './channel.adapter.js';
-import type { PublishedAddress, ToInside, ToOutside } from './contract.js';
+import type { PublishedAddress, MessageToInside, MessageToOutside } from './contract.js';
 
 /**
  * The inner process, which runs a rootless cluster inside its namespaces. The parent process on the host uses
@@ -22,24 +22,24 @@ export interface InnerProcess {
  * Listens at `addresses` and hands the sockets to the inner process as soon as it has started. Then it does
  * the same for each address that the inner process asks for.
  */
-export function serveInside(child: ChildProcess, addresses: readonly PublishedAddress[]): InnerProcess {
-  const send = (message: ToInside, socket?: OutsideSocket) =>
+export function publishPortsFor(child: ChildProcess, addresses: readonly PublishedAddress[]): InnerProcess {
+  const send = (message: MessageToInside, socket?: OutsideSocket) =>
     new Promise<void>((resolve) => {
       // An error means that the inner process has exited, which `exited` reports.
       if (child.connected) child.send(message, socket, () => resolve());
       else resolve();
     });
   const publish = async (address: PublishedAddress) => {
-    const socket = await (address.protocol === 'UDP' ? bindUdp(address) : listenTcp(address));
-    if (typeof socket === 'string') return send({ type: 'refused', address, code: socket });
-    await send({ type: 'port', address }, socket);
+    const socketOrErrorCode = await (address.protocol === 'UDP' ? bindUdp(address) : listenTcp(address));
+    if (typeof socketOrErrorCode === 'string') return send({ type: 'refused', address, code: socketOrErrorCode });
+    await send({ type: 'port', address }, socketOrErrorCode);
     // The inner process has its own copy of the socket. Connections must not be accepted here.
-    socket.close();
+    socketOrErrorCode.close();
   };
   const exited = new Promise<boolean>((resolve) => void child.once('exit', (code) => resolve(code === 0)));
   const started = new Promise<void>((resolve) => {
     child.on('message', (message) => {
-      const request = message as ToOutside;
+      const request = message as MessageToOutside;
       if (request.type === 'publish') void publish(request.address);
       else void Promise.all(addresses.map(publish)).then(() => resolve());
     });

@@ -11,7 +11,7 @@ import { componentAddresses } from './component-ports.js';
 import { egressSocketOf } from './contract.js';
 import { serveEgress } from './egress.adapter.js';
 import { findIdMappings } from './ids.adapter.js';
-import { serveInside } from './outside.adapter.js';
+import { publishPortsFor } from './outside.adapter.js';
 import { readLastOutputLine, startInNamespaces } from './start-in-namespaces.js';
 import { startOutboundNetwork } from './way-out.adapter.js';
 
@@ -25,7 +25,7 @@ const shutdownTimeoutMs = 15_000;
  * Starts the cluster inside namespaces that belong to this user. Calls `onUnavailable` with each optional
  * feature that this machine does not support. Rejects with UsageError.
  */
-export async function startInside(
+export async function startRootlessCluster(
   host: SupervisorHost,
   cluster: ClusterOptions,
   tls: TlsMaterial,
@@ -36,25 +36,25 @@ export async function startInside(
   const outputPath = `${clusterPaths(dataDirectory).logs}/inside.err`;
   await world.disk.remove(outputPath);
   const placement = placementOf(host, cluster);
-  const { single } = await findIdMappings();
-  if (single !== undefined) onUnavailable('images that switch users');
+  const { singleIdAdvice } = await findIdMappings();
+  if (singleIdAdvice !== undefined) onUnavailable('images that switch users');
   const egressSocket = egressSocketOf(dataDirectory);
   const ranges = routedRanges(cluster);
   const egress = egressSocket === undefined ? undefined : await serveEgress(egressSocket, ranges);
-  const { child, unlimitedUntil, removeCgroup } = await startInNamespaces(host, {
+  const { child, limitsRequirement, removeCgroup } = await startInNamespaces(host, {
     placement,
     dataDirectory,
     command: ['inside'],
     outputPath,
     ranges: [...ranges, ...hollowPodRanges(cluster)],
   });
-  if (unlimitedUntil !== undefined) onUnavailable('CPU limits');
-  const innerProcess = serveInside(child, componentAddresses(cluster));
+  if (limitsRequirement !== undefined) onUnavailable('CPU limits');
+  const innerProcess = publishPortsFor(child, componentAddresses(cluster));
   const outboundNetwork = innerProcess.started.then(() => startOutboundNetwork(innerProcess.pid, placement));
   void outboundNetwork.then((reason) => {
     if (reason !== undefined) onUnavailable('outbound pod traffic');
   });
-  const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
+  const client = connectSupervisor(host.createWireContext('kubelab'), cluster, tls);
   let isStopping = false;
   const done = innerProcess.exited.then(async (wasGraceful) => {
     await Promise.all([client.close(), egress?.close(), removeCgroup()]);
@@ -74,9 +74,9 @@ export async function startInside(
     shutdown: async () => {
       isStopping = true;
       innerProcess.shutdown();
-      const timer = world.timers.setTimeout(() => innerProcess.kill(), shutdownTimeoutMs);
+      const killTimer = world.timers.setTimeout(() => innerProcess.kill(), shutdownTimeoutMs);
       await innerProcess.exited;
-      timer.cancel();
+      killTimer.cancel();
     },
     done,
   };

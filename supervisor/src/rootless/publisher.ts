@@ -39,8 +39,8 @@ export class ServicePublisher {
     this.#options = options;
     const { client, world, log } = options;
     this.#services = new Informer<Service>(client, serviceKind, { world, log });
-    const update = () => this.#update();
-    this.#services.addHandlers({ changed: update, deleted: update });
+    const reconcile = () => this.#reconcile();
+    this.#services.addHandlers({ changed: reconcile, deleted: reconcile });
     this.#services.start();
   }
 
@@ -59,7 +59,7 @@ export class ServicePublisher {
     this.#reportFailure(address, code);
     this.#retryTimer ??= this.#options.world.timers.setTimeout(() => {
       this.#retryTimer = undefined;
-      this.#update();
+      this.#reconcile();
     }, retryMs);
   }
 
@@ -68,7 +68,7 @@ export class ServicePublisher {
     this.#retryTimer?.cancel();
   }
 
-  #update(): void {
+  #reconcile(): void {
     const addresses = this.#services.list().flatMap(publishedAddresses);
     this.#desiredAddresses.clear();
     for (const address of addresses) this.#desiredAddresses.set(addressKey(address), address);

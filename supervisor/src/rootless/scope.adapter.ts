@@ -20,7 +20,7 @@ export interface SystemdScope {
  * Determines whether a rootless cluster can run in a systemd scope with a delegated cgroup, which resource
  * limits require.
  */
-export async function systemdScopeFor({ name, id }: User): Promise<SystemdScope> {
+export async function probeSystemdScope({ name, id }: User): Promise<SystemdScope> {
   if (id === 0) return { launcher: [], limitsRequirement: '/sys/fs/cgroup is mounted and writable' };
   const hasSystemdWithCgroupV2 = existsSync('/run/systemd/system') && existsSync('/sys/fs/cgroup/cgroup.controllers');
   if (!hasSystemdWithCgroupV2)

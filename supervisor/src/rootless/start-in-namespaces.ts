@@ -4,7 +4,7 @@ import { allocatorSettings, supervisorFlags } from '../processes/process-setting
 import { assignCgroup } from './control-groups.adapter.js';
 import { spawnInNamespaces } from './enter.adapter.js';
 import { findIdMappings, currentUser } from './ids.adapter.js';
-import { systemdScopeFor } from './scope.adapter.js';
+import { probeSystemdScope } from './scope.adapter.js';
 
 export interface NamespacesOptions {
   readonly placement: Placement;
@@ -24,7 +24,7 @@ export interface NamespacedProcess {
    * Set if the command got no cgroup: what must happen before CPU limits can work, as a clause that follows
    * the word "until".
    */
-  readonly unlimitedUntil: string | undefined;
+  readonly limitsRequirement: string | undefined;
   /** Removes the cgroup. To be called after the child has exited. */
   removeCgroup(): Promise<void>;
 }
@@ -39,7 +39,7 @@ export async function startInNamespaces(
 ): Promise<NamespacedProcess> {
   const { placement, dataDirectory, command, outputPath, ranges } = options;
   const user = currentUser();
-  const { launcher, limitsRequirement } = await systemdScopeFor(user);
+  const { launcher, limitsRequirement } = await probeSystemdScope(user);
   let removeGroup: Awaited<ReturnType<typeof assignCgroup>>;
   const child = await spawnInNamespaces({
     idMappings: placement === 'user-namespace' ? await findIdMappings() : undefined,
@@ -62,7 +62,7 @@ export async function startInNamespaces(
   });
   return {
     child,
-    unlimitedUntil: removeGroup === undefined ? limitsRequirement : undefined,
+    limitsRequirement: removeGroup === undefined ? limitsRequirement : undefined,
     removeCgroup: async () => removeGroup?.(),
   };
 }

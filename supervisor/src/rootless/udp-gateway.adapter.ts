@@ -7,7 +7,7 @@ import type { Address, World } from '@kubelab/world';
  * responses to the clients. The UDP flow limits of kube-proxy apply (services/kube-proxy/README.md). Returns
  * a function that closes the socket and its flows.
  */
-export function serveDatagramsOutside(world: World, socket: Socket, target: Address): () => void {
+export function forwardDatagrams(world: World, socket: Socket, target: Address): () => void {
   // An error concerns a single datagram, for example one to a client that has gone away.
   socket.on('error', () => undefined);
   const backend = { ...target, name: `${target.host}:${target.port}` };

@@ -31,9 +31,9 @@ const commandBuilders: Readonly<Record<string, (pid: string, placement: Placemen
       ...(process.getuid?.() === 0 ? ['--runas', '0'] : []),
     ];
     if (placement === 'user-namespace') return [...pastaCommand, pid];
-    const withFile = ['unshare', '--mount', '/bin/sh', assetPath('with-network-file.sh'), pid];
+    const namespaceFileWrapper = ['unshare', '--mount', '/bin/sh', assetPath('with-network-file.sh'), pid];
     // AppArmor does not let pasta watch the file's directory. way-out.sh stops pasta instead.
-    return [...withFile, ...pastaCommand, '--netns-only', '--no-netns-quit', '--netns', '/tmp/net'];
+    return [...namespaceFileWrapper, ...pastaCommand, '--netns-only', '--no-netns-quit', '--netns', '/tmp/net'];
   },
 };
 
@@ -65,10 +65,10 @@ function startProgram(command: readonly string[]): Promise<string | undefined> {
       output = `${output}${chunk.toString('utf8')}`.slice(-outputBytesMax);
     });
     const onReady = () => resolve(undefined);
-    const timer = setTimeout(onReady, assumeReadyAfterMs);
+    const readyTimer = setTimeout(onReady, assumeReadyAfterMs);
     (child.stdio[3] as Duplex).once('data', onReady);
     child.once('error', (error) => resolve(error.message));
     child.once('close', (code) => resolve(output.trim().split('\n').at(-1) || `exit code ${code}`));
-    child.once('exit', () => clearTimeout(timer));
+    child.once('exit', () => clearTimeout(readyTimer));
   });
 }

@@ -27,7 +27,7 @@ export type RestoreAction = (typeof restoreActions)[number];
  * Clears the phases `joining` and `replacing`: a restore gives these members their data, so none has to join
  * afterwards.
  */
-export function withSettledMembers<T extends TopologyOptions>(cluster: T): T {
+export function withoutPendingJoins<T extends TopologyOptions>(cluster: T): T {
   return instanceNames(cluster, 'etcd-raft')
     .filter((name) => ![undefined, 'leaving'].includes(cluster.own?.[name]?.phase))
     .reduce((next, name) => withPhase(next, name, undefined), cluster);
@@ -72,7 +72,7 @@ export function createRestoreHandlers(tracer: Tracer, cluster: SupervisedCluster
         group: `restore/${id}`,
         causes: isHealing ? [{ kind: 'command.given', subject, withinMs: 600_000 }] : [],
       });
-      if (settles === true) await cluster.reconfigurer?.editTopology(withSettledMembers);
+      if (settles === true) await cluster.reconfigurer?.editTopology(withoutPendingJoins);
       const applyAction = (name: string) =>
         action === 'admit'
           ? cluster.reconfigurer?.startInstance(name)

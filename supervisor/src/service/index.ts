@@ -2,7 +2,7 @@ export {
   type RestoreAction,
   restoreMethod,
   restoreVersionMethod,
-  withSettledMembers,
+  withoutPendingJoins,
 } from './backup-methods.js';
 export { createLockHandler, lockMethod } from './command-lock.js';
 export { createReconfigureHandlers } from './reconfigure-methods.js';

@@ -32,7 +32,7 @@ const controlActions: readonly ControlAction[] = [
  * Returns the RPC service through which the CLI and other components query and control the supervisor (see
  * supervisorMethods).
  */
-export function supervisorService(
+export function createSupervisorService(
   { world, telemetry }: WireContext,
   cluster: SupervisedCluster,
 ): WireService {

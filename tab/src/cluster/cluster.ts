@@ -13,7 +13,7 @@ import { createHostTelemetry } from './process-dependencies.js';
 import { type ProcessEnvironment, SimulatedProcess } from './simulated-process.js';
 import { StoreMirror } from './store-mirror.js';
 import { serveSupervisor } from './supervisor.js';
-import { ViewingNetwork } from './viewing-network.js';
+import { DashboardNetwork } from './viewing-network.js';
 
 export const userHost = 'kubectl';
 
@@ -24,7 +24,7 @@ export const userHost = 'kubectl';
 export class Cluster implements ProcessEnvironment {
   readonly simulation: Simulation;
   /** The network on which the dashboard reads from the components. */
-  readonly viewing = new ViewingNetwork();
+  readonly dashboardNetwork = new DashboardNetwork();
   readonly storeMirror = new StoreMirror();
   /** The hosts whose certificate has expired, with the expiry time. */
   readonly expiredCertificates = new Map<string, string>();
@@ -70,7 +70,7 @@ export class Cluster implements ProcessEnvironment {
     const world = { kubernetesVersion: newestVersion, ...this.simulation.world(name) };
     const listen: Network['listen'] = async (options) => {
       const listener = await world.network.listen(options);
-      this.viewing.expose(name, { ...options, address: listener.address });
+      this.dashboardNetwork.expose(name, { ...options, address: listener.address });
       return listener;
     };
     return { ...world, network: { listen, connect: this.connectWithCertificateCheck(name, world.network) } };

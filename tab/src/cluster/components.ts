@@ -18,7 +18,7 @@ import type { World } from '@kubelab/world';
 import type { SimulatedPods } from '../pods/index.js';
 import { withLabFiles } from './material.js';
 import type { StoreMirror } from './store-mirror.js';
-import { webhookCaller } from './webhooks.js';
+import { createWebhookCaller } from './webhooks.js';
 
 export interface ComponentDefinition {
   readonly name: string;
@@ -60,13 +60,13 @@ export function defineComponents(mirror: StoreMirror, pods: SimulatedPods, site:
     names.map((name) => ({ name, kind, start }));
   const definePair = (kind: ComponentKind, start: ComponentDefinition['start']) =>
     defineInstances(kind, [`${kind}-0`, `${kind}-1`], start);
-  const namesExcept = (self: string) => definitions.map(({ name }) => name).filter((name) => name !== self);
+  const namesExcept = (excludedName: string) => definitions.map(({ name }) => name).filter((name) => name !== excludedName);
   const definitions: ComponentDefinition[] = [
-    ...defineInstances('etcd-raft', etcdMembers, (world, config) => startMember(world, config, mirror)),
+    ...defineInstances('etcd-raft', etcdMembers, (world, config) => startEtcdMember(world, config, mirror)),
     ...definePair('apiserver', (world, config) =>
       startSimulatedApiserver(world, config, {
         ...apiserverSettings,
-        callWebhook: webhookCaller(pods.externalClient(world)),
+        callWebhook: createWebhookCaller(pods.externalClient(world)),
         members: etcdMembers.length,
         advertise: { host: `192.168.49.10${config.name.at(-1)}`, port: 6_443 },
       }),
@@ -114,7 +114,7 @@ export function defineComponents(mirror: StoreMirror, pods: SimulatedPods, site:
   return definitions;
 }
 
-function startMember(world: World, config: ComponentConfig, mirror: StoreMirror): Promise<RunningComponent> {
+function startEtcdMember(world: World, config: ComponentConfig, mirror: StoreMirror): Promise<RunningComponent> {
   return startEtcdRaft(world, {
     ...config,
     dataDirectory: '/data',

@@ -4,7 +4,7 @@ import { createTelemetry, type MessageListener, type Telemetry } from '@kubelab/
 import { descriptionOf } from '@kubelab/topology';
 import { createLinks, type WireService } from '@kubelab/wire';
 import { realTimers, type World } from '@kubelab/world';
-import { viewerName } from './viewing-network.js';
+import { dashboardName } from './viewing-network.js';
 
 const feedMethod = 'debug.messages';
 const feedBatchMs = 100;
@@ -23,7 +23,7 @@ export function createHostTelemetry(world: World, component: string): Telemetry 
     keepsJournal: true,
   });
   const record: MessageListener = (message, read) => {
-    if (message.from !== viewerName && message.to !== viewerName) telemetry.messages.record(message, read);
+    if (message.from !== dashboardName && message.to !== dashboardName) telemetry.messages.record(message, read);
   };
   return { ...telemetry, messages: { ...telemetry.messages, record } };
 }
@@ -45,7 +45,7 @@ export function createProcessDependencies(
     ...dependencies,
     listen: wireAddressOf(name),
     tls: tlsOf(user?.(name) ?? name, groups),
-    debug: viewableDebugService({ ...options, ...dependencies, world, worldFaults: faults }),
+    debug: createDebugService({ ...options, ...dependencies, world, worldFaults: faults }),
     dnsFaults: () => faults.dns ?? [],
   };
   return { world, config };
@@ -55,7 +55,7 @@ export function createProcessDependencies(
  * Returns a debug service that sends message batches to the dashboard on a real-time timer, so that slowing
  * the simulation does not delay them.
  */
-function viewableDebugService(options: DebugOptions): WireService {
+function createDebugService(options: DebugOptions): WireService {
   const simulationService = debugService(options);
   const timers = { ...realTimers, sleep: waitForNextBatch };
   const dashboardService = debugService({ ...options, world: { ...options.world, timers } });
@@ -64,7 +64,7 @@ function viewableDebugService(options: DebugOptions): WireService {
     stream: {
       ...simulationService.stream,
       [feedMethod]: (stream, request, context) =>
-        (context.from === viewerName ? dashboardService : simulationService).stream?.[feedMethod]?.(
+        (context.from === dashboardName ? dashboardService : simulationService).stream?.[feedMethod]?.(
           stream,
           request,
           context,

@@ -8,7 +8,7 @@ import type { Simulation, Timer, World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ComponentDefinition } from './components.js';
 import { createProcessDependencies } from './process-dependencies.js';
-import type { ViewingNetwork } from './viewing-network.js';
+import type { DashboardNetwork } from './viewing-network.js';
 
 const stopGraceMs = 4_000;
 /** A failing process has this long to send its last log lines. */
@@ -16,7 +16,7 @@ const logFlushMs = 1;
 
 export interface ProcessEnvironment {
   readonly simulation: Simulation;
-  readonly viewing: ViewingNetwork;
+  readonly dashboardNetwork: DashboardNetwork;
   readonly supervisor: WireContext;
   /** The expiry time of each expired certificate, by host. */
   readonly expiredCertificates: Map<string, string>;
@@ -96,26 +96,26 @@ export class SimulatedProcess {
 
   async stop(): Promise<void> {
     this.resume();
-    const stopped = this.#currentRun?.component?.stop().then(
+    const gracefulExit = this.#currentRun?.component?.stop().then(
       () => 'with exit code 0',
       (error: unknown) => this.#recordFailure(error),
     );
     const { timers } = this.#environment.supervisor.world;
-    this.#exit((await Promise.race([stopped, timers.sleep(stopGraceMs)])) ?? 'by SIGKILL');
+    this.#exit((await Promise.race([gracefulExit, timers.sleep(stopGraceMs)])) ?? 'by SIGKILL');
   }
 
   pause(): void {
     if (this.state !== 'running') return;
     this.state = 'paused';
     this.#environment.simulation.pause(this.definition.name);
-    this.#environment.viewing.pause(this.definition.name);
+    this.#environment.dashboardNetwork.pause(this.definition.name);
   }
 
   resume(): void {
     if (this.state !== 'paused') return;
     this.state = 'running';
     this.#environment.simulation.resume(this.definition.name);
-    this.#environment.viewing.resume(this.definition.name);
+    this.#environment.dashboardNetwork.resume(this.definition.name);
   }
 
   async #runComponent(run: ProcessRun): Promise<void> {
@@ -145,13 +145,13 @@ export class SimulatedProcess {
   }
 
   #exit(exitReason: string): void {
-    const { simulation, viewing, supervisor } = this.#environment;
+    const { simulation, dashboardNetwork, supervisor } = this.#environment;
     this.#restartTimer?.cancel();
     this.state = 'stopped';
     if (this.#currentRun === undefined) return;
     this.#currentRun = undefined;
     simulation.crash(this.definition.name);
-    viewing.crash(this.definition.name);
+    dashboardNetwork.crash(this.definition.name);
     recordExit(supervisor.telemetry.tracer, this.definition.name, exitReason);
   }
 

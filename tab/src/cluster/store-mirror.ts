@@ -24,12 +24,12 @@ export class StoreMirror {
   readonly #listeners = new Set<(response: WatchResponse) => void>();
   #revision = 1;
   /** A member that has reached `#revision`. Its memory can still be read after it was killed. */
-  #source: EtcdServer | undefined;
+  #latestMember: EtcdServer | undefined;
 
   watchMember(server: EtcdServer): void {
     server.watch({ ...allKeys, startRevision: this.#revision + 1 }, internalCaller, {
       deliver: ({ header, events }) => {
-        if (header.revision >= this.#revision) this.#source = server;
+        if (header.revision >= this.#revision) this.#latestMember = server;
         if (header.revision <= this.#revision) return true;
         const newEvents = events.filter(({ kv }) => kv.modRevision > this.#revision);
         this.#revision = header.revision;
@@ -47,8 +47,8 @@ export class StoreMirror {
   createReadOnlyStore(): Store {
     const rejectAsReadOnly = () => Promise.reject(new StoreError('unavailable', 'this store is read-only'));
     return {
-      range: async (request) => this.#server().range({ ...request, serializable: true }, internalCaller),
-      status: async () => this.#server().status(internalCaller),
+      range: async (request) => this.#requireMember().range({ ...request, serializable: true }, internalCaller),
+      status: async () => this.#requireMember().status(internalCaller),
       watch: (request) => this.#watch(request),
       txn: rejectAsReadOnly,
       compact: rejectAsReadOnly,
@@ -61,19 +61,19 @@ export class StoreMirror {
     };
   }
 
-  #server(): EtcdServer {
-    if (this.#source === undefined) throw storeError('noLeader');
-    return this.#source;
+  #requireMember(): EtcdServer {
+    if (this.#latestMember === undefined) throw storeError('noLeader');
+    return this.#latestMember;
   }
 
   #watch({ startRevision = this.#revision + 1 }: WatchRequest): StoreWatch {
     const compactRevision = this.#revision + 1;
     const listeners = this.#listeners;
     const queuedResponses: WatchResponse[] = [];
-    let wake = () => {};
+    let wakeIterator = () => {};
     const listener = (response: WatchResponse) => {
       queuedResponses.push(response);
-      wake();
+      wakeIterator();
     };
     listeners.add(listener);
     return {
@@ -81,14 +81,14 @@ export class StoreMirror {
       requestProgress: () => undefined,
       close: () => {
         listeners.delete(listener);
-        wake();
+        wakeIterator();
       },
       async *[Symbol.asyncIterator]() {
         if (startRevision < compactRevision) throw storeError('compacted', { compactRevision });
         while (listeners.has(listener)) {
           if (queuedResponses.length === 0)
             await new Promise<void>((resolve) => {
-              wake = resolve;
+              wakeIterator = resolve;
             });
           yield* queuedResponses.splice(0);
         }

@@ -11,7 +11,7 @@ import {
  * The name of the dashboard's server. The history service accepts queries from this name on behalf of the
  * user.
  */
-export const viewerName = 'dashboard-0';
+export const dashboardName = 'dashboard-0';
 
 interface Host {
   readonly listeners: Promise<Listener>[];
@@ -24,7 +24,7 @@ interface Host {
  * network uses neither virtual time nor random numbers, so it works while the simulation is paused and does
  * not affect the simulation.
  */
-export class ViewingNetwork {
+export class DashboardNetwork {
   readonly network: Network = createInProcessNetwork(realTimers);
   readonly #hosts = new Map<string, Host>();
 

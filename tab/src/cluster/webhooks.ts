@@ -6,7 +6,7 @@ import { returnConnectError, ConnectError } from '../pods/network/contract.js';
  * Returns the function with which a simulated apiserver calls webhooks. It supports only webhooks behind
  * Services, and uses no TLS.
  */
-export function webhookCaller(client: NetworkClient): NonNullable<ApiserverConfig['callWebhook']> {
+export function createWebhookCaller(client: NetworkClient): NonNullable<ApiserverConfig['callWebhook']> {
   return async ({ url, connectTo, timeoutMs }, body) => {
     if (connectTo === undefined)
       throw new Error('a cluster in a browser tab can call a webhook only through a Service, not by URL');

@@ -1,7 +1,7 @@
 import type { ComponentConfig, RunningComponent } from '@kubelab/component';
 import { type DnsConfig, startDns } from '@kubelab/dns';
 import { type DataPlaneOptions, startKubeProxy } from '@kubelab/kube-proxy';
-import { startKubeletOn } from '@kubelab/kubelet/machine';
+import { startSimulatedKubelet } from '@kubelab/kubelet/machine';
 import type { MaybeLive } from '@kubelab/wire';
 import type { Address, Simulation, World } from '@kubelab/world';
 import { NetworkClient, nodeErrorText } from './network/client.js';
@@ -78,7 +78,7 @@ export class SimulatedPods {
       writeFolder: machine.writeFolder.bind(machine),
       readFile: (path: string) => machine.disk.get(diskPath(path)),
     };
-    const kubelet = await startKubeletOn(kubeletMachine, world, { ...config, containerRestartBackoffMs });
+    const kubelet = await startSimulatedKubelet(kubeletMachine, world, { ...config, containerRestartBackoffMs });
     return { ...kubelet, killPods: async () => this.powerOffMachine(nodeName) };
   }
 
@@ -97,7 +97,7 @@ export class SimulatedPods {
     const nodeIp = nodeIpOf(config.index);
     const simulatedPlane = (options: DataPlaneOptions) => {
       const dataPlane = new SimulatedDataPlane(options, nodeIp);
-      this.#network.setPlane(nodeIp, dataPlane);
+      this.#network.setDataPlane(nodeIp, dataPlane);
       return dataPlane;
     };
     return startKubeProxy(world, { ...config, nodeIp, network: 'interface', simulatedPlane });

@@ -46,7 +46,7 @@ type FieldCheck = (value: unknown) => boolean;
 export const isNonNegativeInteger = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
 const isText: FieldCheck = (value) => typeof value === 'string';
 const isTextOrNull: FieldCheck = (value) => value === null || isText(value);
-const wireCall = { component: isText, method: isText, head: isObject };
+const wireCallChecks = { component: isText, method: isText, head: isObject };
 
 const checksByType = new Map<unknown, Readonly<Record<string, FieldCheck>>>(
   Object.entries<Record<string, FieldCheck>>({
@@ -60,8 +60,8 @@ const checksByType = new Map<unknown, Readonly<Record<string, FieldCheck>>>(
       headers: (value) => isObject(value) && Object.values(value).every(isText),
       body: (value) => value === undefined || isText(value),
     },
-    call: wireCall,
-    stream: wireCall,
+    call: wireCallChecks,
+    stream: wireCallChecks,
     cancel: { of: isNonNegativeInteger },
     drop: { message: isNonNegativeInteger },
   } satisfies Record<Input['type'], Record<string, FieldCheck>>),

@@ -22,7 +22,7 @@ interface SentMessage {
  */
 export class MessageTracker {
   readonly #cluster: Cluster;
-  readonly #sent = new Map<number, SentMessage>();
+  readonly #sentMessages = new Map<number, SentMessage>();
   #sentCount = 0;
   #hash = 0x811c9dc5;
   /**
@@ -45,8 +45,8 @@ export class MessageTracker {
   pending(filter: MessageFilter): PendingMessage[] {
     this.#pruneDelivered();
     const matches: PendingMessage[] = [];
-    for (const [id, sent] of this.#sent) {
-      if (filter !== 'all' && !sent.flight.isDatagram) continue;
+    for (const [id, sentMessage] of this.#sentMessages) {
+      if (filter !== 'all' && !sentMessage.flight.isDatagram) continue;
       const message = this.find(id);
       if (message !== undefined && this.#matchesFilter(message, filter)) matches.push(message);
     }
@@ -55,16 +55,16 @@ export class MessageTracker {
 
   /** Returns undefined unless the message is in flight. */
   find(id: number): PendingMessage | undefined {
-    const sent = this.#sent.get(id);
-    if (sent === undefined || sent.flight.arrivesAtMs <= this.#cluster.simulation.nowMs) return undefined;
-    if (sent.description === undefined) sent.description = this.#describe(id, sent.flight);
-    return sent.description ?? undefined;
+    const sentMessage = this.#sentMessages.get(id);
+    if (sentMessage === undefined || sentMessage.flight.arrivesAtMs <= this.#cluster.simulation.nowMs) return undefined;
+    if (sentMessage.description === undefined) sentMessage.description = this.#describe(id, sentMessage.flight);
+    return sentMessage.description ?? undefined;
   }
 
   drop(id: number): void {
     if (this.find(id) === undefined) return;
-    this.#sent.get(id)?.flight.drop();
-    this.#sent.delete(id);
+    this.#sentMessages.get(id)?.flight.drop();
+    this.#sentMessages.delete(id);
   }
 
   /** The hash is FNV-1a of each message's time of arrival and bytes. */
@@ -74,13 +74,13 @@ export class MessageTracker {
     for (let at = 0; at < data.length; at += 1) hash = Math.imul(hash ^ (data[at] ?? 0), 0x01000193);
     this.#hash = hash;
     this.#sentCount += 1;
-    this.#sent.set(this.#sentCount, { flight });
+    this.#sentMessages.set(this.#sentCount, { flight });
     if (this.#sentCount % pruneEvery === 0) this.#pruneDelivered();
   }
 
   #pruneDelivered(): void {
     const { nowMs } = this.#cluster.simulation;
-    for (const [id, { flight }] of this.#sent) if (flight.arrivesAtMs <= nowMs) this.#sent.delete(id);
+    for (const [id, { flight }] of this.#sentMessages) if (flight.arrivesAtMs <= nowMs) this.#sentMessages.delete(id);
   }
 
   /**

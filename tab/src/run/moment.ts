@@ -48,23 +48,23 @@ function compressInputs(inputs: Moment['inputs']): string {
 
 /** The text is untrusted. Throws TabError. */
 export function decodeMoment(text: string): Moment {
-  if (text.length > momentLengthMax) throw tooLarge(`${momentLengthMax} characters`);
+  if (text.length > momentLengthMax) throw linkTooLargeError(`${momentLengthMax} characters`);
   if (/^\d+~/.test(text) && !text.startsWith(`${formatVersion}~`))
     throw new TabError('This link was made by a newer version of kubelab, and this site cannot read it.');
   const [, version = '', build = '', seed, time, hash = '', data] = linkPattern.exec(text) ?? [];
   if (data === undefined) throw damagedLinkError();
   const atUs = Number(time);
-  if (atUs > runLimits.runUsMax) throw tooLarge(`${runLimits.runUsMax / 3_600e6} hours`);
-  return { version, build, seed: Number(seed), atUs, hash, inputs: parseInputs(unpack(data), atUs) };
+  if (atUs > runLimits.runUsMax) throw linkTooLargeError(`${runLimits.runUsMax / 3_600e6} hours`);
+  return { version, build, seed: Number(seed), atUs, hash, inputs: parseInputs(decompressInputs(data), atUs) };
 }
 
-function unpack(data: string): unknown {
+function decompressInputs(data: string): unknown {
   const compressedBytes = Buffer.from(data, 'base64url');
   const chunks: Uint8Array[] = [];
   let totalBytes = 0;
   const inflate = new Inflate((chunk) => {
     totalBytes += chunk.length;
-    if (totalBytes > jsonBytesMax) throw tooLarge(`${runLimits.inputBytesMax / 1024} KiB of inputs`);
+    if (totalBytes > jsonBytesMax) throw linkTooLargeError(`${runLimits.inputBytesMax / 1024} KiB of inputs`);
     chunks.push(chunk);
   });
   try {
@@ -78,7 +78,7 @@ function unpack(data: string): unknown {
 
 function parseInputs(pairs: unknown, endUs: number): TimedInput[] {
   if (!Array.isArray(pairs)) throw damagedLinkError();
-  if (pairs.length > runLimits.inputsMax) throw tooLarge(`${runLimits.inputsMax} inputs`);
+  if (pairs.length > runLimits.inputsMax) throw linkTooLargeError(`${runLimits.inputsMax} inputs`);
   let atUs = 0;
   return pairs.map((pair: unknown) => {
     const [delayUs, input]: unknown[] = Array.isArray(pair) ? pair : [];
@@ -92,6 +92,6 @@ function damagedLinkError(cause?: unknown): TabError {
   return new TabError('This link is damaged. Perhaps only a part of it was copied.', { cause });
 }
 
-function tooLarge(limit: string): TabError {
+function linkTooLargeError(limit: string): TabError {
   return new TabError(`This link is too large. A link holds at most ${limit}.`);
 }

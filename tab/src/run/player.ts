@@ -17,7 +17,7 @@ const workMsMax = 100;
 const eventsMin = 500;
 /** The simulation does not catch up on a longer gap between two ticks, as after the machine has slept. */
 const gapMsMax = 500;
-const speeds = { min: 0.001, max: 100 };
+const speedLimits = { min: 0.001, max: 100 };
 
 export interface PlayerListener {
   /** `rate` is the actual speed, which is below the requested speed on a slow machine. */
@@ -90,12 +90,12 @@ export class Player {
   updateSettings(changes: { paused?: boolean; hidden?: boolean; speed?: number }): Promise<void> {
     return this.runExclusive(() => {
       const settings = { ...this.#settings, ...changes };
-      if (!(settings.speed >= speeds.min && settings.speed <= speeds.max))
-        throw new TabError(`The speed must be between ${speeds.min} and ${speeds.max}.`);
+      if (!(settings.speed >= speedLimits.min && settings.speed <= speedLimits.max))
+        throw new TabError(`The speed must be between ${speedLimits.min} and ${speedLimits.max}.`);
       this.#settings = settings;
       this.#actualRate = settings.speed;
       this.#tickedAtMs = this.#realWorld.clock.monotonicMs();
-      this.#schedule();
+      this.#scheduleTick();
     });
   }
 
@@ -103,7 +103,7 @@ export class Player {
     return !this.#settings.paused && !this.#settings.hidden;
   }
 
-  #schedule(): void {
+  #scheduleTick(): void {
     const { clock, timers } = this.#realWorld;
     this.#timer?.cancel();
     if (!this.#isPlaying) return;
@@ -124,12 +124,12 @@ export class Player {
     const toUs = Math.round((fromUs + gapMs * speed * 1_000) / unitUs) * unitUs;
     const { simulation } = this.#run.cluster;
     const eventCountTarget = simulation.events + eventsMin;
-    const workedMs = () => clock.monotonicMs() - beganAtMs;
+    const elapsedWorkMs = () => clock.monotonicMs() - beganAtMs;
     const ranOutOfTime = await this.#run.advanceTo(
       toUs,
-      () => simulation.events >= eventCountTarget && workedMs() > workMsMax,
+      () => simulation.events >= eventCountTarget && elapsedWorkMs() > workMsMax,
     );
-    this.#actualRate = ranOutOfTime ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / workedMs()) : speed;
+    this.#actualRate = ranOutOfTime ? Math.min(speed, (this.#run.nowUs - fromUs) / 1_000 / elapsedWorkMs()) : speed;
     if (this.#run.nowUs >= runLimits.runUsMax) {
       this.#settings.paused = true;
       this.#listener.onTimeLimit();
@@ -138,7 +138,7 @@ export class Player {
     // causes a redraw.
     if (this.#actualRate !== 1 || this.#reportedRate !== 1 || Math.floor(fromUs / 1e6) < Math.floor(toUs / 1e6))
       this.#reportTime();
-    this.#schedule();
+    this.#scheduleTick();
   }
 
   #reportTime(): void {

@@ -8,7 +8,7 @@ import { type Moment, momentBefore } from './moment.js';
 import type { Replier } from './replies.js';
 import { User } from './user.js';
 
-const startUsMax = 60e6;
+const startTimeoutUs = 60e6;
 const readyCheckUs = 50_000;
 const stepUsMax = 15e6;
 const replayChunkUs = 250_000;
@@ -56,10 +56,10 @@ export class Run {
   /** Runs until all components are ready. */
   async start(): Promise<void> {
     this.cluster.start();
-    const unready = () =>
+    const unreadyStatuses = () =>
       this.cluster.processes.filter(({ isReady }) => !isReady).map((component) => component.status());
-    while (unready().length > 0 && this.#nowUs < startUsMax) await this.advanceTo(this.#nowUs + readyCheckUs);
-    const problems = unready().map(({ name, lastError }) => `${name}: ${lastError ?? 'not ready'}`);
+    while (unreadyStatuses().length > 0 && this.#nowUs < startTimeoutUs) await this.advanceTo(this.#nowUs + readyCheckUs);
+    const problems = unreadyStatuses().map(({ name, lastError }) => `${name}: ${lastError ?? 'not ready'}`);
     if (problems.length > 0) throw new Error(`the cluster failed to start. ${problems.join('; ')}`);
     this.#readyAtUs = this.#nowUs;
   }

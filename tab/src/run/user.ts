@@ -107,7 +107,7 @@ export class User {
     stdin.onInterrupt(() => interruptController.abort());
     this.#ttys.set(id, stdin);
     this.#cancelHandlers.set(id, () => stdin.write(controlKeys.interrupt));
-    const writer = (stream: 'stdout' | 'stderr') => (text: string) =>
+    const createWriter = (stream: 'stdout' | 'stderr') => (text: string) =>
       this.#emitEvent({ id, type: 'output', stream, text });
     const edit = (name: string, text: string) =>
       new Promise<string | undefined>((resolve) => {
@@ -115,7 +115,7 @@ export class User {
         this.#emitEvent({ id, type: 'edit', name, text });
       });
     this.#emitEvent({ id, type: 'command', line });
-    const io = { stdin, stdout: writer('stdout'), stderr: writer('stderr'), signal: interruptController.signal, edit };
+    const io = { stdin, stdout: createWriter('stdout'), stderr: createWriter('stderr'), signal: interruptController.signal, edit };
     const code = await this.#shell.run(line, io).catch((error: unknown) => {
       io.stderr(`${String(error)}\n`);
       return 1;

@@ -35,13 +35,13 @@ export function createApiTransport(
     throw new ConnectionError(`Unable to connect to the server: ${failureMessages.join('; ')}`);
   };
   let cachedTransport: Promise<ApiTransport> | undefined;
-  const transport = () => {
+  const getTransport = () => {
     cachedTransport ??= openTransport();
     return cachedTransport;
   };
   return {
-    request: async (request) => (await transport()).request(request),
-    stream: async (request) => (await transport()).stream(request),
+    request: async (request) => (await getTransport()).request(request),
+    stream: async (request) => (await getTransport()).stream(request),
     close: async () => (await cachedTransport)?.close(),
   };
 }

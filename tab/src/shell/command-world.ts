@@ -23,14 +23,14 @@ export function createCommandWorld(base: World, files: Files): { readonly world:
     end();
     return waitForever();
   };
-  const timers = timersUntil(base.timers, () => hasExited);
+  const timers = timersUntilExit(base.timers, () => hasExited);
   return {
     world: { ...base, timers, network: { ...base.network, connect }, disk: diskBackedBy(base.disk, files) },
     end,
   };
 }
 
-function timersUntil(timers: Timers, hasExited: () => boolean): Timers {
+function timersUntilExit(timers: Timers, hasExited: () => boolean): Timers {
   return {
     setTimeout: (callback, delayMs) => timers.setTimeout(() => hasExited() || callback(), delayMs),
     setImmediate: (callback) => timers.setImmediate(() => hasExited() || callback()),

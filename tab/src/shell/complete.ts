@@ -7,7 +7,7 @@ import type { Files } from '../pods/system/files.js';
 import { Pipe } from '../pods/system/pipe.js';
 import { resolvePath } from '../pods/system/task.js';
 import { helpTopics } from './help.js';
-import { tabHost } from './kubelab.js';
+import { createTabHost } from './kubelab.js';
 import type { ShellEnvironment } from './session.js';
 import { tabVerbs } from './verbs/index.js';
 
@@ -48,10 +48,10 @@ export async function complete(sources: CompletionSources, line: string): Promis
     .trimStart()
     .replace(/^\S+(?=\s)/, (name) => sources.aliases.get(name) ?? name)
     .split(/\s+/);
-  const typed = words.pop() ?? '';
+  const partialWord = words.pop() ?? '';
   const namespace = /\s(?:-n|--namespace)[= ]([\w-]+)\s/.exec(command)?.[1] ?? sources.namespace;
-  const matches = (await findCandidates({ ...sources, namespace }, words, typed)).filter(
-    (word) => word.startsWith(typed) && word.startsWith('-') === typed.startsWith('-'),
+  const matches = (await findCandidates({ ...sources, namespace }, words, partialWord)).filter(
+    (word) => word.startsWith(partialWord) && word.startsWith('-') === partialWord.startsWith('-'),
   );
   // Skips names that would need quoting: the names of files and RBAC roles can contain shell operators.
   return [...new Set(matches)]
@@ -63,39 +63,39 @@ export async function complete(sources: CompletionSources, line: string): Promis
 async function findCandidates(
   sources: CompletionSources,
   [program, ...args]: readonly string[],
-  typed: string,
+  partialWord: string,
 ): Promise<readonly string[]> {
   const previousWord = args.at(-1) ?? '';
   if (program === undefined) return sources.programs;
   if (previousWord === '-n' || previousWord === '--namespace') return listNames(sources, 'namespaces');
   if (fileFlags.includes(previousWord) && !(previousWord === '-f' && args.includes('logs')))
-    return fileNames(sources, typed);
-  if (program === 'kubectl' || program === 'k') return kubectlCandidates(sources, args, typed);
+    return fileNames(sources, partialWord);
+  if (program === 'kubectl' || program === 'k') return kubectlCandidates(sources, args, partialWord);
   if (program === 'kubelab') return kubelabCandidates(sources, args);
   if (program === 'help') return [...helpTopics.keys()];
   return ['curl', 'wget', 'nslookup'].includes(program)
     ? listNames(sources, 'services')
-    : fileNames(sources, typed);
+    : fileNames(sources, partialWord);
 }
 
 async function kubectlCandidates(
   sources: CompletionSources,
   args: readonly string[],
-  typed: string,
+  partialWord: string,
 ): Promise<readonly string[]> {
   if (args.at(-1) === '-o') return ['json', 'name', 'wide', 'yaml'];
-  if (typed.startsWith('--image=')) return imageNames().map((name) => `--image=${name}`);
+  if (partialWord.startsWith('--image=')) return imageNames().map((name) => `--image=${name}`);
   const words = args.filter((word, at) => !word.startsWith('-') && !flagsWithValue.test(args[at - 1] ?? ''));
-  const typedWords = words.map((word) => `${word} `).join('');
-  const verb = verbs.findLast((candidate) => typedWords.startsWith(`${titleOf(candidate)} `));
-  if (typed.startsWith('-'))
+  const commandPrefix = words.map((word) => `${word} `).join('');
+  const verb = verbs.findLast((candidate) => commandPrefix.startsWith(`${titleOf(candidate)} `));
+  if (partialWord.startsWith('-'))
     return [...(verb?.flags ?? []), ...commonFlags].flatMap((flag) => /--[\w-]+/.exec(flag) ?? []);
   const nextVerbWords = verbs
     .map(titleOf)
-    .filter((title) => title.startsWith(typedWords))
+    .filter((title) => title.startsWith(commandPrefix))
     .flatMap((title) => title.split(' ')[words.length] ?? []);
   if (verb === undefined || nextVerbWords.length > 0) return nextVerbWords;
-  const [prefix = '', name] = typed.split('/');
+  const [prefix = '', name] = partialWord.split('/');
   if (name !== undefined) return (await listNames(sources, prefix)).map((objectName) => `${prefix}/${objectName}`);
   const type = impliedTypes.get(titleOf(verb)) ?? words[verb.name.split(' ').length];
   return type === undefined ? kinds.map(({ resource }) => resource) : listNames(sources, type);
@@ -106,8 +106,8 @@ async function kubelabCandidates(
   args: readonly string[],
 ): Promise<readonly string[]> {
   const { context, env } = sources;
-  const silent = { env, stdin: Pipe.of(''), stdout: () => {}, stderr: () => {}, signal: AbortSignal.abort() };
-  const words = completionsAfter(tabHost(context, context.wire.world, silent), args);
+  const silentTask = { env, stdin: Pipe.of(''), stdout: () => {}, stderr: () => {}, signal: AbortSignal.abort() };
+  const words = completionsAfter(createTabHost(context, context.wire.world, silentTask), args);
   const [command = ''] = args;
   if (
     words.some((word) => !word.startsWith('-')) ||
@@ -122,9 +122,9 @@ async function kubelabCandidates(
   ];
 }
 
-function fileNames(sources: CompletionSources, typed: string): string[] {
+function fileNames(sources: CompletionSources, partialWord: string): string[] {
   const { files } = sources;
-  const folder = typed.slice(0, typed.lastIndexOf('/') + 1);
+  const folder = partialWord.slice(0, partialWord.lastIndexOf('/') + 1);
   const paths = (files.list(resolvePath(sources, folder)) ?? []).map((name) => folder + name);
   return paths.map((path) => (files.read(resolvePath(sources, path)) === undefined ? `${path}/` : path));
 }

@@ -7,15 +7,15 @@ import type { Task } from '../pods/system/contract.js';
 
 type Labels = Readonly<Record<string, string>>;
 
-const makeObject = (type: string, name: string, spec: object, labels?: Labels) => {
-  const [apiVersion, kind] = type.split(' ');
+const makeObject = (versionAndKind: string, name: string, spec: object, labels?: Labels) => {
+  const [apiVersion, kind] = versionAndKind.split(' ');
   return { apiVersion, kind, metadata: { name, labels }, spec };
 };
 const makePod = (name: string, container: object, spec: object = {}) =>
   makeObject('v1 Pod', name, { containers: [{ name, ...container }], ...spec });
 const makeService = (name: string, selector: Labels, spec: object = {}) =>
   makeObject('v1 Service', name, { selector, ports: [{ port: 80 }], ...spec }, selector);
-const workload = (kind: string, name: string, labels: Labels, container: object, spec: object = {}) =>
+const makeWorkload = (kind: string, name: string, labels: Labels, container: object, spec: object = {}) =>
   makeObject(
     `apps/v1 ${kind}`,
     name,
@@ -32,7 +32,7 @@ const makeJobSpec = (container: object, restartPolicy: string) => ({
 const scriptContainer = (text: string) => ({ image: 'busybox', command: ['sh', '-c', text] });
 const nginxContainer = (tag = 'latest') => ({ name: 'nginx', image: `nginx:${tag}`, ports: [{ containerPort: 80 }] });
 const nginxDeployment = (tag: string, replicas: number) =>
-  workload('Deployment', 'nginx-deployment', { app: 'nginx' }, nginxContainer(tag), { replicas });
+  makeWorkload('Deployment', 'nginx-deployment', { app: 'nginx' }, nginxContainer(tag), { replicas });
 const nginxWithVolume = (name: string) => ({
   ...nginxContainer(),
   volumeMounts: [{ name, mountPath: '/usr/share/nginx/html' }],
@@ -91,7 +91,7 @@ const examples = new Map(
     'application/deployment-update': nginxDeployment('1.16.1', 2),
     'application/deployment-scale': nginxDeployment('1.16.1', 4),
     'controllers/nginx-deployment': nginxDeployment('1.14.2', 3),
-    'controllers/frontend': workload('ReplicaSet', 'frontend', { tier: 'frontend' }, nginxContainer(), {
+    'controllers/frontend': makeWorkload('ReplicaSet', 'frontend', { tier: 'frontend' }, nginxContainer(), {
       replicas: 3,
     }),
     'controllers/job': makeObject(
@@ -113,7 +113,7 @@ const examples = new Map(
       },
     }),
     'application/php-apache': [
-      workload(
+      makeWorkload(
         'Deployment',
         'php-apache',
         { run: 'php-apache' },
@@ -126,13 +126,13 @@ const examples = new Map(
     ],
     'application/web/web': [
       makeService('nginx', { app: 'nginx' }, { clusterIP: 'None' }),
-      workload('StatefulSet', 'web', { app: 'nginx' }, nginxWithVolume('www'), {
+      makeWorkload('StatefulSet', 'web', { app: 'nginx' }, nginxWithVolume('www'), {
         replicas: 2,
         serviceName: 'nginx',
         volumeClaimTemplates: [{ metadata: { name: 'www' }, spec: pvcSpec('1Gi') }],
       }),
     ],
-    'service/networking/run-my-nginx': workload('Deployment', 'my-nginx', { run: 'my-nginx' }, nginxContainer(), {
+    'service/networking/run-my-nginx': makeWorkload('Deployment', 'my-nginx', { run: 'my-nginx' }, nginxContainer(), {
       replicas: 2,
     }),
     'service/networking/nginx-svc': makeService('my-nginx', { run: 'my-nginx' }),

@@ -29,17 +29,17 @@ ${imageNames()
 
 Each image has the programs that 'help shell' lists. Use them with 'kubectl exec' or as a container's command.`;
 
-const shell = `The shell supports quotes, variables, $(...), $((...)), pipes, > >> < <<EOF, ; && || &, if, for, while and until.
+const shellHelp = `The shell supports quotes, variables, $(...), $((...)), pipes, > >> < <<EOF, ; && || &, if, for, while and until.
 It also supports wildcards, aliases, functions, case and jobs. It reports an error for other features, such as arrays.
 These programs are available, with their common options:
 
 ${Object.keys(commonPrograms).sort().join(' ')}`;
 
-const urls = `Nothing is downloaded. 'kubectl apply -f URL' emulates these examples:
+const urlsHelp = `Nothing is downloaded. 'kubectl apply -f URL' emulates these examples:
 
 ${exampleUrls().join('\n')}`;
 
-export const helpTopics: ReadonlyMap<string, string> = new Map(Object.entries({ images: imagesHelp, shell, urls }));
+export const helpTopics: ReadonlyMap<string, string> = new Map(Object.entries({ images: imagesHelp, shell: shellHelp, urls: urlsHelp }));
 
 export const help: Program = (task, [topic = '', ...rest]) => {
   if (topic === 'kubectl' || topic === 'kubelab') return runProgram(task, [topic, 'help', ...rest]);

@@ -1,4 +1,4 @@
-import { builtInKubectl, KubectlError, type ServerLink, userFiles, type Verb } from '@kubelab/kubectl';
+import { builtInKubectl, KubectlError, type ServerConnection, createFileReader, type Verb } from '@kubelab/kubectl';
 import type { Terminal } from '@kubelab/terminal';
 import { dialWire, type WireContext } from '@kubelab/wire';
 import { waitForAbort } from '@kubelab/world';
@@ -12,7 +12,7 @@ import { createCommandWorld } from './command-world.js';
 import { loadDocumentedExample } from './documented-examples.js';
 import { defaultServer, Kubeconfig, adminUser } from './kubeconfig.js';
 import { runPodCommand } from './pod-command.js';
-import { type Session, stdinBytes, terminalOf } from './session.js';
+import { type Session, readStdinBytes, createTaskTerminal } from './session.js';
 import { tabVerbs } from './verbs/index.js';
 
 /**
@@ -120,14 +120,14 @@ async function runKubectl(
     command: undefined,
     namespace,
     readUrl: (url: string) => loadDocumentedExample(task, url),
-    terminal: withComponentHint(terminalOf(task, task.signal)),
+    terminal: withComponentHint(createTaskTerminal(task, task.signal)),
     clock: world.clock,
     timers: world.timers,
-    readFiles: userFiles(world.disk, (path) => resolvePath(task, path)),
-    readStdin: () => stdinBytes(task),
+    readFiles: createFileReader(world.disk, (path) => resolvePath(task, path)),
+    readStdin: () => readStdinBytes(task),
     edit: async (name: string, text: string) => {
-      const saved = await io.edit(name, text);
-      return saved === undefined ? undefined : Buffer.from(saved);
+      const savedText = await io.edit(name, text);
+      return savedText === undefined ? undefined : Buffer.from(savedText);
     },
   };
   try {
@@ -143,7 +143,7 @@ function createServerLink(
   wire: WireContext,
   task: Task,
   server: string | undefined,
-): ServerLink {
+): ServerConnection {
   const addresses = Object.entries(components)
     .filter(
       ([name]) => name.startsWith('apiserver-') && (server === undefined || server === `https://${name}`),

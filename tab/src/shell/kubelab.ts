@@ -5,7 +5,7 @@ import { linesOf } from '../pods/system/pipe.js';
 import { onAbort, resolvePath } from '../pods/system/task.js';
 import { createCommandWorld } from './command-world.js';
 import { kubectl } from './kubectl.js';
-import { type Session, type ShellEnvironment, stdinBytes, terminalOf } from './session.js';
+import { type Session, type ShellEnvironment, readStdinBytes, createTaskTerminal } from './session.js';
 
 /** After Ctrl+C, a command has this long to clean up, for example to heal the faults that it injected. */
 const cleanupMsMax = 10_000;
@@ -16,31 +16,31 @@ export async function kubelab(session: Session, task: Task, args: readonly strin
   if (args[0] === 'kubectl') return kubectl(session, task, args.slice(1));
   const baseWorld = session.context.wire.world;
   const { world, end } = createCommandWorld(baseWorld, task.system.files);
-  const stopped = new AbortController();
-  onAbort(stopped.signal, end);
+  const stopController = new AbortController();
+  onAbort(stopController.signal, end);
   const interruptHandlers: (() => Promise<void>)[] = [];
-  const host = tabHost(session.context, world, { ...task, signal: stopped.signal });
+  const host = createTabHost(session.context, world, { ...task, signal: stopController.signal });
   const execution = kubelabInTab(
     { ...host, namespace: session.settings.namespace, onInterrupt: (handler) => interruptHandlers.push(handler) },
     args,
   );
   const removeAbortListener = onAbort(task.signal, () => {
-    if (interruptHandlers.length === 0) return stopped.abort();
+    if (interruptHandlers.length === 0) return stopController.abort();
     const cleanup = Promise.allSettled([execution, ...interruptHandlers.map((handler) => handler())]);
     session.cleanups.push(
-      Promise.race([cleanup, baseWorld.timers.sleep(cleanupMsMax)]).then(() => stopped.abort()),
+      Promise.race([cleanup, baseWorld.timers.sleep(cleanupMsMax)]).then(() => stopController.abort()),
     );
   });
   try {
     return await execution;
   } finally {
     removeAbortListener();
-    stopped.abort();
+    stopController.abort();
   }
 }
 
 /** Adapts a simulated process to the host interface that the CLI needs. */
-export function tabHost(
+export function createTabHost(
   { wire, tls, components, supervisor, version }: ShellEnvironment,
   world: World,
   task: Omit<Task, 'system'>,
@@ -51,11 +51,11 @@ export function tabHost(
     tls,
     version,
     addresses: new Map(Object.entries({ ...components, supervisor })),
-    terminal: { ...terminalOf(task, task.signal), columns },
+    terminal: { ...createTaskTerminal(task, task.signal), columns },
     resolvePath: (path) => resolvePath(task, path),
-    wireContext: () => ({ ...wire, world }),
+    createWireContext: () => ({ ...wire, world }),
     onInterrupt: () => {},
-    readStdin: () => stdinBytes(task),
+    readStdin: () => readStdinBytes(task),
     readLine: async () => (await lines.next()).value,
   };
 }

@@ -1,5 +1,5 @@
 import type { Session as KubectlSession, Verb } from '@kubelab/kubectl';
-import { type Terminal, terminalLine } from '@kubelab/terminal';
+import { type Terminal, renderLine } from '@kubelab/terminal';
 import type { CommandIo, ShellContext } from '../contract.js';
 import type { SimulatedPods } from '../pods/index.js';
 import type { Jobs } from '../pods/sh/jobs.js';
@@ -33,20 +33,20 @@ export interface TabVerb extends Omit<Verb, 'run'> {
   run(kubectl: KubectlSession, task: Task, session: Session): Promise<void>;
 }
 
-/** Returns a Terminal that writes to a task's streams, and discards output once `stopped` has aborted. */
-export function terminalOf(
+/** Returns a Terminal that writes to a task's streams, and discards output once `stopSignal` has aborted. */
+export function createTaskTerminal(
   { stdout, stderr }: Pick<Task, 'stdout' | 'stderr'>,
-  stopped: AbortSignal,
+  stopSignal: AbortSignal,
 ): Terminal {
   const decoder = new TextDecoder();
   return {
-    print: (line) => stopped.aborted || stdout(`${terminalLine(line)}\n`),
-    progress: (line) => stopped.aborted || stderr(`${terminalLine(line)}\n`),
-    write: (bytes) => stopped.aborted || stdout(decoder.decode(bytes, { stream: true })),
+    print: (line) => stopSignal.aborted || stdout(`${renderLine(line)}\n`),
+    progress: (line) => stopSignal.aborted || stderr(`${renderLine(line)}\n`),
+    write: (bytes) => stopSignal.aborted || stdout(decoder.decode(bytes, { stream: true })),
     colour: false,
   };
 }
 
-export async function stdinBytes({ stdin }: Pick<Task, 'stdin'>): Promise<Uint8Array> {
+export async function readStdinBytes({ stdin }: Pick<Task, 'stdin'>): Promise<Uint8Array> {
   return Buffer.from(await readAllText(stdin));
 }

@@ -30,8 +30,8 @@ async function edit({ io }: Session, task: Task, [name, ...extraArgs]: readonly 
   const path = resolvePath(task, name ?? '');
   if (extraArgs.length > 0 || files.list(path) !== undefined)
     throw new ProgramError('specify exactly one file', 2);
-  const saved = await io.edit(path.slice(1), files.read(path) ?? '');
-  if (saved !== undefined) files.write(path, saved);
+  const savedText = await io.edit(path.slice(1), files.read(path) ?? '');
+  if (savedText !== undefined) files.write(path, savedText);
   return 0;
 }
 

@@ -12,12 +12,12 @@ const { from, byteLength } = Buffer;
 const { toString: originalToString, write, indexOf } = Buffer.prototype;
 
 const isUtf8 = (encoding: unknown) => encoding === undefined || encoding === 'utf8' || encoding === 'utf-8';
-const viewOf = (bytes: Uint8Array): Buffer =>
+const asBuffer = (bytes: Uint8Array): Buffer =>
   Reflect.apply(from, Buffer, [bytes.buffer, bytes.byteOffset, bytes.byteLength]);
 
 Object.assign(Buffer, {
   from(value: unknown, encoding?: unknown, length?: number): Buffer {
-    if (typeof value === 'string' && isUtf8(encoding)) return viewOf(encoder.encode(value));
+    if (typeof value === 'string' && isUtf8(encoding)) return asBuffer(encoder.encode(value));
     return Reflect.apply(from, Buffer, [value, encoding === 'base64url' ? 'base64' : encoding, length]);
   },
   byteLength(value: string, encoding?: string): number {
@@ -57,7 +57,7 @@ Object.assign(Buffer.prototype, {
     return this.length === other.length && Buffer.compare(this, other) === 0;
   },
   indexOf(this: Buffer, value: string | number | Uint8Array, offset?: number, encoding?: string): number {
-    return indexOf.call(this, typeof value === 'object' ? viewOf(value) : value, offset, encoding);
+    return indexOf.call(this, typeof value === 'object' ? asBuffer(value) : value, offset, encoding);
   },
   copy(this: Buffer, target: Uint8Array, targetStart = 0, start = 0, end = this.length): number {
     const length = Math.min(Math.min(end, this.length) - start, target.length - targetStart);

@@ -16,11 +16,11 @@ interface Hash {
 }
 
 export function createHash(name: string): Hash {
-  return wrap(requireAlgorithm(name).create());
+  return toNodeHash(requireAlgorithm(name).create());
 }
 
 export function createHmac(name: string, key: string | Uint8Array): Hash {
-  return wrap(hmac.create(requireAlgorithm(name), Buffer.from(key)));
+  return toNodeHash(hmac.create(requireAlgorithm(name), Buffer.from(key)));
 }
 
 function requireAlgorithm(name: string): CHash {
@@ -29,7 +29,7 @@ function requireAlgorithm(name: string): CHash {
   return algorithm;
 }
 
-function wrap(hasher: { update(data: Uint8Array): unknown; digest(): Uint8Array }): Hash {
+function toNodeHash(hasher: { update(data: Uint8Array): unknown; digest(): Uint8Array }): Hash {
   const hash: Hash = {
     update: (data) => {
       hasher.update(typeof data === 'string' ? Buffer.from(data) : data);

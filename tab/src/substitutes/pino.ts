@@ -20,7 +20,7 @@ interface Logger extends Record<'debug' | 'info' | 'warn' | 'error', LogMethod> 
 }
 
 export function pino(options: Options, sink: { write(line: string): void }): Logger {
-  const writer =
+  const createLogMethod =
     (level: string): LogMethod =>
     (fields, msg) => {
       const fieldsJson = JSON.stringify({ ...options.base, ...fields, msg }, (_, value) =>
@@ -29,10 +29,10 @@ export function pino(options: Options, sink: { write(line: string): void }): Log
       sink.write(`{"level":"${level}"${options.timestamp()},${fieldsJson.slice(1)}\n`);
     };
   return {
-    debug: writer('debug'),
-    info: writer('info'),
-    warn: writer('warn'),
-    error: writer('error'),
+    debug: createLogMethod('debug'),
+    info: createLogMethod('info'),
+    warn: createLogMethod('warn'),
+    error: createLogMethod('error'),
     isLevelEnabled: (level) => levels.indexOf(level) >= levels.indexOf(options.level),
     child: (fields) => pino({ ...options, base: { ...options.base, ...fields } }, sink),
   };

@@ -9,7 +9,7 @@ import { createLinks, WireError } from '@kubelab/wire';
 import { DiskError, realClock, type Timers, type World } from '@kubelab/world';
 import type { Cluster } from '../cluster/cluster.js';
 import { apiserverSettings } from '../cluster/components.js';
-import { viewerName } from '../cluster/viewing-network.js';
+import { dashboardName } from '../cluster/viewing-network.js';
 
 /** The read-only part of the dashboard's server. It runs outside of the simulation, with real timers. */
 export interface Viewer {
@@ -22,23 +22,23 @@ export interface Viewer {
 }
 
 export async function startViewer(cluster: Cluster, timers: Timers): Promise<Viewer> {
-  const world = { kubernetesVersion: newestVersion, ...worldOf(cluster, timers) };
-  const context = { world, telemetry: silentTelemetry(world, 'dashboard', viewerName), links: createLinks() };
+  const world = { kubernetesVersion: newestVersion, ...createViewerWorld(cluster, timers) };
+  const context = { world, telemetry: silentTelemetry(world, 'dashboard', dashboardName), links: createLinks() };
   // The viewer joins the apiservers' group, because kubelets serve logs and usage only to that group.
-  const tls = tlsOf(viewerName, [groups.operators, groups.apiservers]);
+  const tls = tlsOf(dashboardName, [groups.operators, groups.apiservers]);
   const store = cluster.storeMirror.createReadOnlyStore();
   const config = simulatedApiserverConfig({
     ...context,
-    name: viewerName,
-    listen: wireAddressOf(viewerName),
+    name: dashboardName,
+    listen: wireAddressOf(dashboardName),
     tls,
     debug: {},
   });
   const apiserver = await serveApiserver(world, { ...config, ...apiserverSettings, isReader: true }, store);
   const calls = createComponentClients(context, tls, cluster.user.components);
   const live = createLiveData(context, calls, () => undefined);
-  const visitor = cluster.user.tls.identity;
-  const user = { name: visitor.commonName, groups: [...visitor.organizations, 'system:authenticated'] };
+  const userIdentity = cluster.user.tls.identity;
+  const user = { name: userIdentity.commonName, groups: [...userIdentity.organizations, 'system:authenticated'] };
   const mintToken = () => {
     throw new WireError('unimplemented', 'a cluster in a browser tab has no sign-in');
   };
@@ -46,7 +46,7 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
   return {
     api: createInProcessTransport(world, apiserver.handler, user),
     live,
-    handleRequest: (path, body) => handleDashboardRequest(dependencies, path, body, visitor),
+    handleRequest: (path, body) => handleDashboardRequest(dependencies, path, body, userIdentity),
     stop: async () => {
       live.stop();
       await Promise.all([calls.close(), apiserver.stop()]);
@@ -55,19 +55,19 @@ export async function startViewer(cluster: Cluster, timers: Timers): Promise<Vie
 }
 
 /** Timestamps come from the cluster's clock, and intervals from the real one. */
-function worldOf(cluster: Cluster, timers: Timers): World {
-  const simulated = cluster.simulation.world(viewerName);
-  const { network } = cluster.viewing;
+function createViewerWorld(cluster: Cluster, timers: Timers): World {
+  const simulatedWorld = cluster.simulation.world(dashboardName);
+  const { network } = cluster.dashboardNetwork;
   return {
-    ...simulated,
-    clock: { nowMs: simulated.clock.nowMs, monotonicMs: realClock.monotonicMs },
+    ...simulatedWorld,
+    clock: { nowMs: simulatedWorld.clock.nowMs, monotonicMs: realClock.monotonicMs },
     timers,
     // Component queries try to read the load average from /proc. Reject such reads, because using the
     // simulated disk could affect the simulation.
     disk: {
-      ...simulated.disk,
+      ...simulatedWorld.disk,
       readFile: (path) => Promise.reject(new DiskError('notFound', path, `${path}: the viewer has no files`)),
     },
-    network: { listen: network.listen, connect: cluster.connectWithCertificateCheck(viewerName, network) },
+    network: { listen: network.listen, connect: cluster.connectWithCertificateCheck(dashboardName, network) },
   };
 }

@@ -17,7 +17,7 @@ class AwkGrammar {
   randomProgram({ hasLoops }: { readonly hasLoops: boolean }): string {
     const choose = this.#choose;
     const action = (jumpStatement: string) =>
-      `{ ${choose.repeat(1, 3, () => this.#statement(hasLoops ? 2 : 0, jumpStatement), choose.oneOf('; ', '\n'))} }`;
+      `{ ${choose.repeat(1, 3, () => this.#randomStatement(hasLoops ? 2 : 0, jumpStatement), choose.oneOf('; ', '\n'))} }`;
     const pattern = () =>
       choose.oneOf(
         () => this.#randomCondition(1),
@@ -36,12 +36,12 @@ class AwkGrammar {
     return `${begin}${choose.repeat(1, 2, rule, '\n')}${choose.maybe(`\nEND ${action('exit')}`)}`;
   }
 
-  #statement(depth: number, jumpStatement: string): string {
+  #randomStatement(depth: number, jumpStatement: string): string {
     const choose = this.#choose;
     const value = () => this.#randomValue(2);
     const print = () => `print ${choose.repeat(0, 3, value, ', ')}`;
     const target = () => choose.oneOf('x', 'y', '$1', '$2', '$5', '$0', () => `list[${this.#randomKey()}]`);
-    const simple = [
+    const simpleChoices = [
       print,
       print,
       () =>
@@ -60,11 +60,11 @@ class AwkGrammar {
         `{ ${choose.oneOf('delete list[$1]', 'delete list', 'list[NR, 1]', 'y = list[$2]')}; y = 0; for (key in list) y++; print y }`,
       () => `if (${this.#randomCondition(1)}) ${choose.oneOf(jumpStatement, jumpStatement, 'exit 3')}`,
     ];
-    if (depth === 0) return choose.oneOf(...simple);
-    const body = (innerJump: string) => `{ ${choose.repeat(1, 2, () => this.#statement(depth - 1, innerJump), '; ')} }`;
+    if (depth === 0) return choose.oneOf(...simpleChoices);
+    const body = (innerJump: string) => `{ ${choose.repeat(1, 2, () => this.#randomStatement(depth - 1, innerJump), '; ')} }`;
     const counter = `i${depth}`;
     return choose.oneOf(
-      ...simple,
+      ...simpleChoices,
       () => `if (${this.#randomCondition(1)}) ${body(jumpStatement)}${choose.maybe(` else ${body(jumpStatement)}`)}`,
       () => `if (${this.#randomCondition(1)}) print "yes"; else print "no"`,
       () => `for (${counter} = 1; ${counter} <= 2; ${counter}++) ${body(choose.word('break continue'))}`,
@@ -131,7 +131,7 @@ class AwkGrammar {
 
   #randomCondition(depth: number): string {
     const choose = this.#choose;
-    const simple = [
+    const simpleChoices = [
       () => `${this.#randomValue(depth)} ${choose.word('== != < <= > >=')} ${this.#randomValue(0)}`,
       () => `${this.#randomField()} ${choose.word('~ !~')} ${choose.oneOf(() => this.#randomRegex(), '"^a"')}`,
       () =>
@@ -142,9 +142,9 @@ class AwkGrammar {
       () => `(${this.#randomKey()}) in list`,
       () => `NR ${choose.word('== >')} ${choose.integer(1, 3)}`,
     ];
-    if (depth === 0) return choose.oneOf(...simple);
+    if (depth === 0) return choose.oneOf(...simpleChoices);
     return choose.oneOf(
-      ...simple,
+      ...simpleChoices,
       () => `${this.#randomCondition(0)} ${choose.word('&& ||')} ${this.#randomCondition(depth - 1)}`,
     );
   }

@@ -11,9 +11,9 @@ import { randomConversion, randomDecimal } from './text-grammar.js';
  */
 function formatAndArguments(choose: Chooser, conversionLetters: string): string[] {
   const conversions = Array.from({ length: choose.integer(1, 3) }, () => randomConversion(choose, conversionLetters));
-  const randomArgument = (used: string): string => {
-    if (/[sbc]$/.test(used)) return choose.oneOf('a', 'abc def', '-n', 'a\\tb', '\\0101\\101', '100%', '\\\\');
-    if (/[feEgG]$/.test(used)) return choose.maybe('-') + randomDecimal(choose);
+  const randomArgument = (specifier: string): string => {
+    if (/[sbc]$/.test(specifier)) return choose.oneOf('a', 'abc def', '-n', 'a\\tb', '\\0101\\101', '100%', '\\\\');
+    if (/[feEgG]$/.test(specifier)) return choose.maybe('-') + randomDecimal(choose);
     return choose.oneOf(
       () => String(choose.integer(-300, 70_000)),
       '0',
@@ -28,7 +28,7 @@ function formatAndArguments(choose: Chooser, conversionLetters: string): string[
   const values = [...conversions, ...conversions].map(randomArgument);
   const randomText = () => choose.oneOf('', '|', ' ', '%%', '\\n', '\\t', '\\\\', '\\045', 'x');
   return [
-    `[${conversions.map((used) => used + randomText()).join('')}]`,
+    `[${conversions.map((specifier) => specifier + randomText()).join('')}]`,
     ...values.slice(0, choose.integer(0, values.length)),
   ];
 }

@@ -41,10 +41,10 @@ export async function runSimulated(
     notFoundHint: '',
   };
   const output = { stdout: '', stderr: '' };
-  const writer = (stream: keyof typeof output) => (text: string) => {
+  const createWriter = (stream: keyof typeof output) => (text: string) => {
     output[stream] += text;
   };
-  const streams = { stdin: Pipe.of(''), stdout: writer('stdout'), stderr: writer('stderr') };
+  const streams = { stdin: Pipe.of(''), stdout: createWriter('stdout'), stderr: createWriter('stderr') };
   const task = { system, env: new Map([['HOME', home]]), signal: new AbortController().signal, ...streams };
   const [status] = await Promise.all([
     runProgram(task, ['sh', '-c', script]),

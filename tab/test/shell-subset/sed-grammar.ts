@@ -32,11 +32,11 @@ function randomProgram(choose: Chooser, dialect: RegexDialect): string {
   const command = (depth: number): string => {
     const selector = choose.oneOf('', () => choose.oneOf(address, range) + choose.oneOf('', '', '', '!'));
     const block = () => (depth > 1 ? 'p;' : `{${choose.repeat(1, 3, () => command(depth + 1))}};`);
-    const simple = () =>
+    const simpleCommand = () =>
       choose.oneOf(substitution, substitution, () => choose.word('p p d = n N')) + choose.oneOf(';', '\n', ' ; ');
     return choose.integer(0, 15) === 0
       ? `${address()}q;`
-      : selector + choose.oneOf(simple, simple, simple, simple, textCommand, block);
+      : selector + choose.oneOf(simpleCommand, simpleCommand, simpleCommand, simpleCommand, textCommand, block);
   };
   return choose.repeat(1, 3, () => command(0));
 }
@@ -49,7 +49,7 @@ function buildSedCommand(choose: Chooser, transformScript: (script: string) => s
   return `${command} ${choose.oneOf('< ', '', '', `${randomInputName(choose)} `)}${randomInputName(choose)}`;
 }
 
-export const sedScript = (choose: Chooser): string => buildSedCommand(choose, (script) => script);
+export const randomSedScript = (choose: Chooser): string => buildSedCommand(choose, (script) => script);
 
 /**
  * Returns a script with random edits. The inserted tokens exclude the commands `b`, `t`, `T` and `D`, with

@@ -113,7 +113,7 @@ function randomCondition(choose: Chooser): string {
   );
 }
 
-function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
+function randomSimpleCommand(choose: Chooser, jumps: readonly string[]): string {
   const words = () => choose.repeat(1, 3, () => randomWord(choose), ' ');
   const print = () => `p ${words()}`;
   const separators = () => choose.oneOf(',', "', '", ':', "''", "$'\\n'");
@@ -159,8 +159,8 @@ function simpleCommand(choose: Chooser, jumps: readonly string[]): string {
 
 /** `jumps` are the forms of `break`, `continue` and `return` that are valid at this place. */
 function randomCommand(choose: Chooser, depth: number, jumps: readonly string[]): string {
-  const simple = () => simpleCommand(choose, jumps);
-  if (depth === 0) return simple();
+  const leafCommand = () => randomSimpleCommand(choose, jumps);
+  if (depth === 0) return leafCommand();
   const list = (innerJumps: readonly string[]) =>
     choose.repeat(1, 2, () => randomCommand(choose, depth - 1, innerJumps), choose.oneOf('; ', '\n'));
   const body = () => `do ${list([...jumps, 'break', 'continue', 'break 2', 'continue 2'])}; done`;
@@ -168,10 +168,10 @@ function randomCommand(choose: Chooser, depth: number, jumps: readonly string[])
     choose.maybe(`elif ${randomCondition(choose)}; then p elif; `) + choose.maybe(`else ${list(jumps)}; `);
   const counter = `i${depth}`;
   return choose.oneOf(
-    simple,
-    simple,
+    leafCommand,
+    leafCommand,
     () =>
-      `{ ${choose.maybe('! ')}${randomCondition(choose)} ${choose.word('&& ||')} ${simple()} ${choose.word('&& ||')} ${simple()}; }`,
+      `{ ${choose.maybe('! ')}${randomCondition(choose)} ${choose.word('&& ||')} ${leafCommand()} ${choose.word('&& ||')} ${leafCommand()}; }`,
     () => `if ${list(jumps)}; then ${list(jumps)}; ${otherBranches()}fi`,
     () => `for b${choose.oneOf('', ` in ${choose.word('$a "$@" x{1,2} $e')}`)}; ${body()}`,
     () => `for ((${counter} = 0; ${counter} < 2; ${counter}++)); ${body()}`,
@@ -187,7 +187,7 @@ function randomCommand(choose: Chooser, depth: number, jumps: readonly string[])
 }
 
 /** Generates a random script, with which shell-subset.test.ts compares the simulated shell with bash. */
-export function shellScript(choose: Chooser): string {
+export function randomShellScript(choose: Chooser): string {
   // bash 5.2 fails on some here-documents inside `$(...)`, so they occur only at the top level.
   const hereDocument = `cat <<${choose.word(`END 'END' -END`)} | cat; echo next\n\t${randomExpansion(choose)} "\\$a" '\\x' \\\nb\nEND\n`;
   return `${randomPrelude(choose)}${choose.maybe(hereDocument)}${choose.repeat(1, 3, () => randomCommand(choose, 2, []), '; ')}; p $? "$a" "$b" $n`;

@@ -1,5 +1,5 @@
 import type { Server } from '@kubelab/kubectl';
-import { builtInKubectl, createHttpsLink, userFiles } from '@kubelab/kubectl';
+import { builtInKubectl, createHttpsLink, createFileReader } from '@kubelab/kubectl';
 import {
   clusterPaths,
   type KnownCluster,
@@ -74,7 +74,7 @@ export function runBuiltInKubectl(
     terminal: host.terminal,
     clock: host.world.clock,
     timers: host.world.timers,
-    readFiles: userFiles(host.world.disk, host.resolvePath),
+    readFiles: createFileReader(host.world.disk, host.resolvePath),
     readStdin: host.readStdin,
     edit: (name: string, text: string) => editInTerminal(host, name, text),
   };

@@ -4,7 +4,7 @@ import { ingressKind, ingressServiceKey } from '@kubelab/cloud-controller-manage
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import { columns, UsageError } from '@kubelab/terminal';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
-import { formatEmptyServices, servicesWithoutEndpoints } from '../../cluster/empty-services.js';
+import { formatEmptyServices, findEmptyServices } from '../../cluster/empty-services.js';
 import { requireCluster } from '../../cluster/running-cluster.js';
 import { type ServiceUrl, serviceUrls } from '../../features/access/service-urls.js';
 import type { CommandHost } from '../../host/command-host.js';
@@ -66,7 +66,7 @@ export async function printServiceUrls(
 
 async function readObjects(host: CommandHost, dataDirectory: string) {
   const { cluster, tls } = await requireCluster(host.world, dataDirectory);
-  return withApiClient(host.wireContext('kubelab'), { cluster, tls }, async (client) => {
+  return withApiClient(host.createWireContext('kubelab'), { cluster, tls }, async (client) => {
     const [{ items: services }, { items: ingresses }] = await Promise.all([
       client.for<Service>(serviceKind).list(),
       client.for<Ingress>(ingressKind).list(),
@@ -74,7 +74,7 @@ async function readObjects(host: CommandHost, dataDirectory: string) {
     return {
       services,
       ingresses,
-      withoutEndpoints: await servicesWithoutEndpoints(client, services),
+      withoutEndpoints: await findEmptyServices(client, services),
       inContainers: cluster.containers === true,
     };
   }).catch((error: unknown) => {

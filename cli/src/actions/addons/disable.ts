@@ -3,7 +3,7 @@ import { UsageError } from '@kubelab/terminal';
 import { fetchExisting, withApi } from '../../features/addons/api.js';
 import { addonCatalogue, readAddonObjects } from '../../features/addons/catalogue.js';
 import { type AddonName, addonLabel, type DisableOptions } from '../../features/addons/contract.js';
-import { listCustomResources, deleteAddonObjects, summaryOf } from '../../features/addons/remove.js';
+import { listCustomResources, deleteAddonObjects, formatObjectList } from '../../features/addons/remove.js';
 import { belongsToAddon } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withWaitNotice } from '../../host/wait-notice.js';
@@ -34,7 +34,7 @@ export async function disable(
     host.terminal.print(installedObjects.length > 0 ? `${name} is disabled.` : `${name} is already disabled.`);
     if (customResources.length > 0)
       host.terminal.print(
-        `The Gateway API CRDs were kept for ${summaryOf(customResources)}. To delete these too, run: kubelab addons disable ${name} --delete-routes`,
+        `The Gateway API CRDs were kept for ${formatObjectList(customResources)}. To delete these too, run: kubelab addons disable ${name} --delete-routes`,
       );
     else if (crds.length > 0) host.terminal.print('The Gateway API CRDs were deleted.');
   });

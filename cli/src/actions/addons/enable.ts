@@ -14,7 +14,7 @@ import {
   applyObjects,
   controllerTimeoutMs,
   loadMissingCrds,
-  untilReady,
+  waitForAddon,
   withAddonLabel,
 } from '../../features/addons/install.js';
 import { belongsToAddon, titleOf, explainNoImageSupport } from '../../features/addons/state.js';
@@ -45,8 +45,8 @@ export async function enable(
     if (ranWith === undefined) host.terminal.progress(`note: the ${name} add-on is untested`);
     if (!options.wait)
       return host.terminal.print(`${name} is enabled; 'kubelab addons list' shows when it is ready.`);
-    await untilReady(host, client, { name, addonObjects, timeoutMs: options.timeout });
-    host.terminal.print(`${name} is ready: ${await urlOrHint(host, client, name, inContainers)}`);
+    await waitForAddon(host, client, { name, addonObjects, timeoutMs: options.timeout });
+    host.terminal.print(`${name} is ready: ${await findUrlOrHint(host, client, name, inContainers)}`);
     host.terminal.print(usageHint);
   });
 }
@@ -55,7 +55,7 @@ export async function enable(
  * Returns the URL of the add-on's Service, or, if the Service has no URL yet, a hint with a kubectl command
  * that shows why.
  */
-async function urlOrHint(
+async function findUrlOrHint(
   host: CommandHost,
   client: Client,
   name: AddonName,

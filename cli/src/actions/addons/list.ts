@@ -3,7 +3,7 @@ import { columns } from '@kubelab/terminal';
 import { fetchExisting, listAddonPods, withApi } from '../../features/addons/api.js';
 import { addonCatalogue, readAddonObjects } from '../../features/addons/catalogue.js';
 import { type AddonName, addonNames } from '../../features/addons/contract.js';
-import { belongsToAddon, isWorkload, stateOf } from '../../features/addons/state.js';
+import { belongsToAddon, isWorkload, computeAddonState } from '../../features/addons/state.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**
@@ -37,7 +37,7 @@ async function describeAddon({ world, root }: CommandHost, client: Client, name:
   return {
     name,
     description,
-    ...stateOf({ addonObjects, installedObjects, pods: await listAddonPods(client, name) }),
+    ...computeAddonState({ addonObjects, installedObjects, pods: await listAddonPods(client, name) }),
     images: containers.map(({ image }) => image),
     everRun: ranWith !== null,
     ranWith,

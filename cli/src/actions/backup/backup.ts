@@ -41,12 +41,12 @@ export async function backup(
       // Reads the cluster again, because the previous lock holder may have changed the topology.
       const knownCluster = await requireCluster(world, dataDirectory);
       await requireRunning(world, knownCluster);
-      const caller = new ComponentCaller(host.wireContext('kubelab'), knownCluster);
+      const caller = new ComponentCaller(host.createWireContext('kubelab'), knownCluster);
       const isComplete = await withInterruptSignal((interruptSignal) => {
         // On Ctrl-C or loss of the lock, closes the connections. The pending call then fails, and the
         // unfinished file is removed.
         for (const signal of [interruptSignal, lostSignal]) signal?.addEventListener('abort', () => void caller.close());
-        return save({ host, knownCluster, caller }, { path, file }, options).catch((error: unknown) => {
+        return writeBackup({ host, knownCluster, caller }, { path, file }, options).catch((error: unknown) => {
           lostSignal?.throwIfAborted();
           throw interruptSignal.aborted ? new UsageError(`interrupted; ${file} was not written`, 130) : error;
         });
@@ -60,7 +60,7 @@ export async function backup(
 }
 
 /** Returns whether the backup is complete. */
-async function save(
+async function writeBackup(
   source: BackupSource,
   { path, file }: { readonly path: string; readonly file: string },
   options: BackupOptions,
@@ -87,7 +87,7 @@ async function save(
   );
   for (const note of saver.notes.toArray()) terminal.progress(`note: ${note}`);
   for (const gap of gaps()) terminal.progress(`warning: ${gap}`);
-  const volumesText = options.volumes ? ` and ${counted(saver.saved.size, 'volume')}` : '';
+  const volumesText = options.volumes ? ` and ${counted(saver.savedPaths.size, 'volume')}` : '';
   terminal.print(`saved revision ${revision}${volumesText} in ${file} (${(archiveBytes / 2 ** 20).toFixed(1)} MiB)`);
   if (!options.volumes && allVolumes.length > 0)
     terminal.progress(

@@ -16,7 +16,7 @@ import { type Backup, describeBackup, loadBackup, planRestore } from '../../feat
 import { RunningClusterDriver } from '../../features/backup/running-site.js';
 import { resolveBackupPath } from '../../features/backup/sources.js';
 import { runRestore } from '../../features/backup/steps.js';
-import { stoppedClusterDriver } from '../../features/backup/stopped-site.js';
+import { createStoppedDriver } from '../../features/backup/stopped-site.js';
 import { pendingBackupPaths } from '../../features/backup/waiting.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
@@ -67,11 +67,11 @@ async function restoreInto(
   if (!isClusterRunning && (cluster.containers === true || cluster.byHand)) throw new NoSupervisor(cluster);
   const plan = planRestore(backup, { cluster, caPem: tls.caPem, withVolumes: options.volumes !== false });
   for (const note of plan.notes) terminal.progress(`note: ${note}`);
-  const where = cluster.containers === true ? 'docker compose' : cluster.dataDirectory;
+  const location = cluster.containers === true ? 'docker compose' : cluster.dataDirectory;
   await confirm(
     host,
     options,
-    `Replace all objects of the cluster in ${where} with ${describeBackup(backup)}? Later changes will be lost.`,
+    `Replace all objects of the cluster in ${location} with ${describeBackup(backup)}? Later changes will be lost.`,
   );
   const lock = isClusterRunning ? undefined : await lockForRestore(host, cluster.dataDirectory);
   const backupInfo = {
@@ -81,7 +81,7 @@ async function restoreInto(
   };
   const driver = isClusterRunning
     ? new RunningClusterDriver(host, known, backupInfo)
-    : stoppedClusterDriver(host, cluster);
+    : createStoppedDriver(host, cluster);
   try {
     // Removes a backup left by an interrupted first start. Otherwise the next start would restore that stale
     // backup over the data restored now.
@@ -135,7 +135,7 @@ async function stageForFirstStart(
   try {
     const paths = pendingBackupPaths(dataDirectory);
     for (const path of Object.values(paths)) await world.disk.remove(path);
-    const path = options.volumes === false ? paths.withoutVolumes : paths.whole;
+    const path = options.volumes === false ? paths.withoutVolumes : paths.withVolumes;
     await writeAtomically(path, readChunks(file, { from: 0, to: file.sizeBytes }));
   } finally {
     await lock.release();

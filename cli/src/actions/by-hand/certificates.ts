@@ -62,9 +62,9 @@ async function createClusterDirectory(host: CommandHost, cluster: ClusterOptions
   await requireUsableOptions(world, withAllComponents(cluster));
   const remedy = `choose other ports, for example with --port ${port + 1000}`;
   for (const instance of possibleInstances(cluster)) {
-    const taken = await findTakenPort(cluster, instance);
-    if (taken !== undefined)
-      throw new UsageError(`port ${taken}, which ${instance.name} needs, is in use; ${remedy}`);
+    const takenPort = await findTakenPort(cluster, instance);
+    if (takenPort !== undefined)
+      throw new UsageError(`port ${takenPort}, which ${instance.name} needs, is in use; ${remedy}`);
   }
   if (await isPortInUse(subnetClaimAddress(subnetOf(port))))
     throw new UsageError(`another cluster uses the pod addresses derived from port ${port}; ${remedy}`);

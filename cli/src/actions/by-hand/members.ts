@@ -1,7 +1,7 @@
 import { addressText, type ClusterOptions, components } from '@kubelab/supervisor/cluster';
 import {
   connectMembers,
-  type StoreMembers,
+  type MembershipClient,
   withPhase,
   withoutEtcdBootstrap,
 } from '@kubelab/supervisor/reconfigure';
@@ -68,9 +68,9 @@ export async function promote(host: CommandHost, directory: string, name: string
     return membersApi.list();
   });
   await changeCluster(host, directory, (latestCluster) => withPhase(latestCluster, name, undefined));
-  const voters = allMembers.filter(({ isLearner }) => !isLearner).length;
+  const voterCount = allMembers.filter(({ isLearner }) => !isLearner).length;
   host.terminal.print(
-    `${name} is a voting member. A write now needs ${Math.floor(voters / 2) + 1} of ${voters} members.`,
+    `${name} is a voting member. A write now needs ${Math.floor(voterCount / 2) + 1} of ${voterCount} members.`,
   );
 }
 
@@ -84,14 +84,14 @@ function requireMember(cluster: ClusterOptions, name: string): Instance {
 async function changeMembers<T>(
   host: CommandHost,
   cluster: ClusterOptions,
-  change: (membersApi: StoreMembers) => Promise<T>,
+  change: (membersApi: MembershipClient) => Promise<T>,
 ): Promise<T> {
   const { clock, timers } = host.world;
   const memberSpecs = components(cluster).filter(({ kind }) => kind === 'etcd-raft');
   const deadlineAtMs = clock.monotonicMs() + retryTimeoutMs;
   for (; ; await timers.sleep(retryMs)) {
     // A new client for each attempt, because the leader may have changed.
-    const membersApi = connectMembers(host.wireContext('kubelab'), await loadAdminTls(host, cluster), memberSpecs);
+    const membersApi = connectMembers(host.createWireContext('kubelab'), await loadAdminTls(host, cluster), memberSpecs);
     try {
       return await change(membersApi);
     } catch (error) {

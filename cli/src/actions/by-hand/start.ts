@@ -14,7 +14,7 @@ import {
   shortPath,
   withInstance,
 } from '../../features/by-hand/plan.js';
-import { factsOf, findQuorumProblem, startProblem } from '../../features/by-hand/problems.js';
+import { factsOf, findQuorumProblem, findStartProblem } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { formatAnnotatedCommand, readFlagDescriptions, formatShellCommand } from './command-line.js';
@@ -51,7 +51,7 @@ async function registerComponent(
   instance: Instance,
   facts: ClusterFacts,
 ) {
-  const problem = startProblem(facts, factsOf(facts, instance.name));
+  const problem = findStartProblem(facts, factsOf(facts, instance.name));
   if (problem !== undefined) throw new UsageError(problem);
   const cluster = await changeCluster(host, originalCluster.dataDirectory, (latestCluster) => withInstance(latestCluster, instance));
   const flags = buildComponentFlags(cluster, instance, { root: host.root, dashboardHost: host.env.KUBELAB_PAGE_HOST });
@@ -95,7 +95,7 @@ async function startComponent(host: CommandHost, originalCluster: ClusterOptions
   }
   const quorumLoss =
     description.kind === 'etcd-raft' ? findQuorumProblem(await observeMachine(host, cluster)) : undefined;
-  const role = await untilReady(host, cluster, instance, {
+  const role = await waitUntilReady(host, cluster, instance, {
     hasExited: () => hasExited,
     acceptsNotReady: quorumLoss !== undefined,
   });
@@ -108,7 +108,7 @@ async function startComponent(host: CommandHost, originalCluster: ClusterOptions
 }
 
 /** Waits until the component is ready, and returns its role, such as "leader". */
-export async function untilReady(
+export async function waitUntilReady(
   host: CommandHost,
   cluster: ClusterOptions,
   instance: Instance,

@@ -16,10 +16,10 @@ import {
   requireInstance,
   shortPath,
 } from '../../features/by-hand/plan.js';
-import { factsOf, staticPodProblem } from '../../features/by-hand/problems.js';
+import { factsOf, findStaticPodProblem } from '../../features/by-hand/problems.js';
 import { stopComponents } from '../../features/by-hand/stop.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { untilReady } from './start.js';
+import { waitUntilReady } from './start.js';
 
 /**
  * The priority of the system-node-critical PriorityClass. The pod spec sets it explicitly, because a kubelet
@@ -28,7 +28,7 @@ import { untilReady } from './start.js';
 const systemNodeCritical = 2_000_001_000;
 
 /** Returns the pod of a component, with the same flags, ports and folders as its process. */
-export function staticPodOf(cluster: ClusterOptions, instance: Instance): Pod {
+export function buildStaticPod(cluster: ClusterOptions, instance: Instance): Pod {
   const { name, description } = instance;
   const layout = layoutOf(cluster);
   const dataFolder = description.container.hasDataVolume ? { data: layout.dataDirectory(instance) } : {};
@@ -73,7 +73,7 @@ export async function convertToStaticPods(
       ? addedInstances(cluster).filter(({ description }) => controlPlaneKinds.includes(description.kind))
       : componentNames.map((name) => requireInstance(cluster, name));
   const facts = await observeMachine(host, cluster);
-  const problem = staticPodProblem(
+  const problem = findStaticPodProblem(
     facts,
     instances.map(({ name }) => factsOf(facts, name)),
   );
@@ -83,11 +83,11 @@ export async function convertToStaticPods(
   await world.disk.makeDirectory(manifestFolder(cluster));
   for (const instance of instances.filter(({ name }) => !factsOf(facts, name).isStatic)) {
     const path = manifestPath(cluster, instance.name);
-    await world.disk.writeFileAtomic(path, readableYaml(staticPodOf(cluster, instance)));
+    await world.disk.writeFileAtomic(path, readableYaml(buildStaticPod(cluster, instance)));
     terminal.print(`wrote ${shortPath(host.root, path)}`);
   }
   for (const instance of instances) {
-    const role = await untilReady(host, cluster, instance);
+    const role = await waitUntilReady(host, cluster, instance);
     terminal.print(
       `${instance.name} is ${styled(terminal, 'green', 'ready')} (${role}) in a pod of ${firstNode}`,
     );

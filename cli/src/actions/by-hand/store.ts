@@ -12,7 +12,7 @@ const keysMax = 2_000;
 async function withStore<T>(host: CommandHost, directory: string, work: (store: Store) => Promise<T>) {
   const cluster = await requireRunningKind(host, directory, 'etcd-raft');
   const addresses = addressesOf(cluster, 'etcd-raft');
-  const store = connectStore(host.wireContext('kubelab'), {
+  const store = connectStore(host.createWireContext('kubelab'), {
     addresses,
     tls: await loadAdminTls(host, cluster),
   });

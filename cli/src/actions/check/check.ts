@@ -17,17 +17,17 @@ export async function check(
   request: CheckRequest,
 ): Promise<number> {
   const { cluster, tls } = await requireCluster(host.world, dataDirectory);
-  const context = host.wireContext('kubelab-check');
+  const context = host.createWireContext('kubelab-check');
   const supervisor = connectSupervisor(context, cluster, tls);
   const members = components(cluster).filter((spec) => spec.kind === 'etcd-raft');
-  const stop = new AbortController();
+  const abortController = new AbortController();
   let markFinished: () => void = () => {};
   const whenFinished = new Promise<void>((resolve) => {
     markFinished = resolve;
   });
   // The first Ctrl-C ends the faults and the workload, repairs the cluster and checks the results so far.
   host.onInterrupt(() => {
-    stop.abort();
+    abortController.abort();
     return whenFinished;
   });
   try {
@@ -41,7 +41,7 @@ export async function check(
       tls,
       request,
       seed,
-      stop: stop.signal,
+      stopSignal: abortController.signal,
     }).run();
     if (request.output === 'json') host.terminal.print(JSON.stringify(report, null, 2));
     else for (const line of formatCheckReport(report)) host.terminal.print(line);

@@ -64,10 +64,10 @@ export async function printIncidentUpdates(
       await withHistory(host, dataDirectory, async (history) => {
         while (!signal.aborted) {
           const { incidents } = await history.query<IncidentList>('incidents', { sinceMs: fromMs });
-          const settled = incidents.filter(
+          const printableIncidents = incidents.filter(
             ({ state, lastMs }) => state !== 'resolved' || clock.nowMs() - lastMs > settleMs,
           );
-          for (const line of settled.flatMap((incident) => updates.takeNewLines(incident)))
+          for (const line of printableIncidents.flatMap((incident) => updates.takeNewLines(incident)))
             host.terminal.print(line);
           fromMs = Math.max(sinceMs, clock.nowMs() - overlapMs);
           await timers.sleep(pollMs);

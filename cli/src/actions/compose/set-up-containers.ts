@@ -46,7 +46,7 @@ export async function setUpContainers(
 ): Promise<void> {
   requireUsableVariables(host.env);
   await requireUsableAuditVariable(host.env);
-  const kubernetesVersion = await versionOf(host, dataDirectory, options);
+  const kubernetesVersion = await chooseKubernetesVersion(host, dataDirectory, options);
   const runtime = await chooseRuntime(host, dataDirectory, options);
   await host.world.disk.makeDirectory(dataDirectory);
   const lock = await lockCluster(host, dataDirectory, {
@@ -98,20 +98,20 @@ export async function setUpContainers(
   await lock.release();
   const server = apiUrl(cluster);
   const kubeconfigText = kubeconfig({ ...adminCredentials, server, clusterName: 'kubelab', userName: 'kubernetes-admin' });
-  const written = await writeHostFiles(host.world, cluster, options.kubeconfigPath, kubeconfigText);
+  const writtenPaths = await writeHostFiles(host.world, cluster, options.kubeconfigPath, kubeconfigText);
   if (options.ownerOf !== undefined) {
     const registryConfig = registryConfigPath(dirname(options.kubeconfigPath));
     await host.world.disk.makeDirectory(registryConfig);
-    await copyOwnership(options.ownerOf, [registryConfig, ...written]);
+    await copyOwnership(options.ownerOf, [registryConfig, ...writtenPaths]);
   }
   // Prints nothing for an existing cluster, because Compose reruns set-up on every `docker compose start`.
   if (!isNewCluster && options.folder !== undefined) return;
   host.terminal.print(
-    `certificates in ${dataDirectory}/pki, kubeconfig in ${written.at(-1)} (server ${server})`,
+    `certificates in ${dataDirectory}/pki, kubeconfig in ${writtenPaths.at(-1)} (server ${server})`,
   );
 }
 
-async function versionOf(
+async function chooseKubernetesVersion(
   { world, env, terminal }: CommandHost,
   dataDirectory: string,
   options: ContainerOptions,

@@ -4,7 +4,7 @@ import {
   clusterPaths,
   components,
   type KnownCluster,
-  supervisorContainer,
+  supervisorContainerAddress,
 } from '@kubelab/supervisor/cluster';
 import {
   createContainerDriver,
@@ -33,7 +33,7 @@ const reportIntervalMs = 45_000;
  */
 const setUpAgeMsMax = 600_000;
 
-const unknownToCompose =
+const missingContainersMessage =
   "some components that were added to this cluster have no container; run './kubelab finish' to create them";
 
 export interface SuperviseOptions {
@@ -57,7 +57,7 @@ export async function superviseContainers(
   const sinceMs = world.clock.nowMs();
   const knownCluster = await requireCluster(world, dataDirectory);
   const { cluster, tls } = knownCluster;
-  const context = host.wireContext('supervisor');
+  const context = host.createWireContext('supervisor');
   const mountedIdentities = await world.disk.list(identities);
   let reconfigurer: Reconfigurer | undefined;
   const currentCluster = () => reconfigurer?.cluster ?? cluster;
@@ -72,7 +72,7 @@ export async function superviseContainers(
     context,
     tls,
     specs: components(cluster),
-    address: { host: '0.0.0.0', port: supervisorContainer.port },
+    address: { host: '0.0.0.0', port: supervisorContainerAddress.port },
     api: apiUrl(cluster),
     hasAddressChanged: (name) => hasAddressChanged(net, name),
     lacksContainer,
@@ -90,7 +90,7 @@ export async function superviseContainers(
       return reconfigurer;
     },
   });
-  if (components(cluster).some(({ name }) => !mountedIdentities.includes(name))) terminal.print(unknownToCompose);
+  if (components(cluster).some(({ name }) => !mountedIdentities.includes(name))) terminal.print(missingContainersMessage);
   const interruption = new Promise<'interrupted'>((resolve) =>
     host.onInterrupt(async () => resolve('interrupted')),
   );
@@ -99,19 +99,19 @@ export async function superviseContainers(
     for (const line of describeSlowStart(await supervisor.status(), await describeOverload(world))) terminal.print(line);
   }, reportIntervalMs);
   terminal.print('kubelab is starting; a dashboard link will follow');
-  if ((await Promise.race([interruption, supervisor.untilReady()])) !== 'interrupted') {
+  if ((await Promise.race([interruption, supervisor.waitUntilReady()])) !== 'interrupted') {
     slowStartTimer.cancel();
-    await printComposeWelcome(host, knownCluster, world.clock.nowMs() - (await startTimeMs(host, knownCluster, sinceMs)));
+    await printComposeWelcome(host, knownCluster, world.clock.nowMs() - (await resolveStartTimeMs(host, knownCluster, sinceMs)));
     const healthDirectory = host.env.KUBELAB_HEALTH_DIRECTORY;
     const { log } = context.telemetry;
     if (healthDirectory !== undefined)
-      maintainHealthFiles({ directory: healthDirectory, name: supervisorContainer.host, running: { ready: () => true }, log });
-    const stop = new AbortController();
+      maintainHealthFiles({ directory: healthDirectory, name: supervisorContainerAddress.host, running: { ready: () => true }, log });
+    const abortController = new AbortController();
     await Promise.race([
       interruption,
-      printIncidentUpdates(host, dataDirectory, { sinceMs, signal: stop.signal }),
+      printIncidentUpdates(host, dataDirectory, { sinceMs, signal: abortController.signal }),
     ]);
-    stop.abort();
+    abortController.abort();
   }
   await supervisor.close();
 }
@@ -121,7 +121,7 @@ export async function superviseContainers(
  * on a busy machine is long before this process. If only the supervisor restarted, returns
  * `supervisorStartMs`.
  */
-async function startTimeMs(
+async function resolveStartTimeMs(
   { world: { disk } }: CommandHost,
   { cluster }: KnownCluster,
   supervisorStartMs: number,
@@ -166,7 +166,7 @@ function formatStallAdvice({ components: allComponents }: ClusterStatus): string
   ];
 }
 
-function printComposeWelcome(host: CommandHost, knownCluster: KnownCluster, tookMs: number): Promise<void> {
+function printComposeWelcome(host: CommandHost, knownCluster: KnownCluster, startupMs: number): Promise<void> {
   const kubelab = './kubelab';
   const suggestions: SuggestedCommand[] = [
     [
@@ -182,7 +182,7 @@ function printComposeWelcome(host: CommandHost, knownCluster: KnownCluster, took
     [`${kubelab} dashboard`, 'print a new link (valid for five minutes)'],
   ];
   return printWelcome(host.terminal, knownCluster, {
-    tookMs,
+    startupMs,
     kubeconfigCommand: `export KUBECONFIG=${shellPathOnHost(host, knownCluster.cluster, 'kubeconfig')}`,
     suggestions,
     stopHint:

@@ -7,7 +7,7 @@ import { runBuiltInKubectl } from '../access/kubectl.js';
  * The kubectl replacement for envtest suites. Runs the built-in kubectl with `--kubeconfig`, which envtest
  * passes, or else with KUBECONFIG.
  */
-export async function suiteKubectl(host: CommandHost, args: readonly string[]): Promise<number> {
+export async function runEnvtestKubectl(host: CommandHost, args: readonly string[]): Promise<number> {
   const remainingArgs = [...args];
   // Also matches "--", so that arguments after that separator are left alone.
   const flagIndex = remainingArgs.findIndex((word) => /^--(kubeconfig(=.*)?)?$/s.test(word));

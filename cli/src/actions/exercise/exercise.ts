@@ -27,11 +27,11 @@ export async function listExercises(
   const { terminal } = host;
   const exerciseList = await callEngine<ExerciseList>(host, dataDirectory, exerciseMethods.list);
   if (output === 'json') return terminal.print(JSON.stringify(exerciseList, null, 2));
-  const symptom =
+  const symptomLines =
     exerciseList.open === undefined
       ? []
       : ['', ...wrapParagraphs(terminal, `${exerciseList.open.name} is open: ${exerciseList.open.symptom}`)];
-  for (const line of [...formatExerciseTable(exerciseList), ...symptom]) terminal.print(line);
+  for (const line of [...formatExerciseTable(exerciseList), ...symptomLines]) terminal.print(line);
   for (const message of exerciseList.invalid) terminal.progress(`warning: ${message}`);
 }
 
@@ -45,7 +45,7 @@ export async function checkExercise(
   { output, wait = 0 }: OutputOptions & { readonly wait?: number },
 ): Promise<number> {
   const { terminal } = host;
-  const exercise = await withEngine(host, dataDirectory, {}, (client) => untilPassed(host, client, wait));
+  const exercise = await withEngine(host, dataDirectory, {}, (client) => checkUntilPassed(host, client, wait));
   const { passed = false, goals = [] } = exercise.check ?? {};
   const conclusionLines = passed
     ? ['', styled(terminal, 'bold', 'Solved.'), ...wrapParagraphs(terminal, exercise.explanation ?? '')]
@@ -62,7 +62,7 @@ export async function checkExercise(
   return passed ? 0 : 1;
 }
 
-async function untilPassed(
+async function checkUntilPassed(
   { world }: CommandHost,
   client: WireClient,
   waitMs: number,

@@ -30,7 +30,7 @@ export async function openExercise(
   const { terminal } = host;
   const source = await readSource(host, nameOrPath);
   const { cluster, tls } = await clusterOf(host, dataDirectory);
-  const api = connectApi(host.wireContext('kubelab'), { cluster, tls });
+  const api = connectApi(host.createWireContext('kubelab'), { cluster, tls });
   const progressLine = new LiveLine(terminal);
   const createCaller = (engine: WireClient): ExerciseCaller => ({
     call: (method, head) => callChaos(engine, method, head),

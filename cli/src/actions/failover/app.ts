@@ -23,7 +23,7 @@ export interface AppFlags {
   readonly kubernetesVersion?: string;
 }
 
-export function sourcePath(host: CommandHost, path: string): string {
+export function resolveSourcePath(host: CommandHost, path: string): string {
   return path === '-' ? path : host.resolvePath(path);
 }
 
@@ -38,8 +38,8 @@ export async function derivePlanSource(
   const text = await derivePlan(
     { disk: host.world.disk, renderer },
     {
-      app: sourcePath(host, app),
-      manifests: manifests.map((name) => sourcePath(host, name)),
+      app: resolveSourcePath(host, app),
+      manifests: manifests.map((name) => resolveSourcePath(host, name)),
       values: values.map((name) => host.resolvePath(name)),
       set,
       entry,

@@ -62,10 +62,10 @@ export async function applyFlags(
 ): Promise<FailoverTest> {
   const caseNames: readonly string[] = [...new Set(test.cases.flatMap(({ name, id }) => [name, id]))];
   const selectedNames = only?.split(',') ?? caseNames;
-  const unknown = selectedNames.find((name) => !caseNames.includes(name));
-  if (unknown !== undefined)
+  const unknownName = selectedNames.find((name) => !caseNames.includes(name));
+  if (unknownName !== undefined)
     throw new UsageError(
-      `--only: this test has no '${unknown}'; it has ${caseNames.join(', ')}`,
+      `--only: this test has no '${unknownName}'; it has ${caseNames.join(', ')}`,
       exitCodes.invalid,
     );
   if (report !== undefined) await host.world.disk.makeDirectory(host.resolvePath(report));
@@ -80,9 +80,9 @@ export function formatCommandLine(host: CommandHost, args: readonly string[]): s
 }
 
 export function createProgressPrinter({ world, terminal }: CommandHost): (text: string) => void {
-  const startedMs = world.clock.monotonicMs();
+  const startedAtMs = world.clock.monotonicMs();
   return (text) =>
-    terminal.progress(`${humanDuration(world.clock.monotonicMs() - startedMs).padStart(7)}  ${text}`);
+    terminal.progress(`${humanDuration(world.clock.monotonicMs() - startedAtMs).padStart(7)}  ${text}`);
 }
 
 /** Prints and saves the report. Returns the exit code. */

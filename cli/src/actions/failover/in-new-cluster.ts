@@ -10,7 +10,7 @@ import { TestRun } from '../../features/failover/run/test-run.js';
 import { cacheSettings } from '../../features/images/image-cache.adapter.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
-import { appArguments, sourcePath, writePlan } from './app.js';
+import { appArguments, resolveSourcePath, writePlan } from './app.js';
 import {
   applyFlags,
   formatCommandLine,
@@ -102,7 +102,7 @@ async function readTest(host: CommandHost, flags: NewClusterFlags): Promise<Fail
     await readFailoverTest(disk, source, {
       renderer,
       // A plan generated from --app already includes the --manifests paths.
-      manifests: source.isDerived ? [] : flags.manifests?.map((path) => sourcePath(host, path)),
+      manifests: source.isDerived ? [] : flags.manifests?.map((path) => resolveSourcePath(host, path)),
       isNewCluster: true,
       isStrict: flags.strict,
     }),

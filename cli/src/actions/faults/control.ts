@@ -57,7 +57,7 @@ export async function control(
 ): Promise<void> {
   const request = { ...action, name: names.join(' and ') };
   const knownCluster = await clusterOf(host, dataDirectory);
-  const client = connectSupervisor(host.wireContext('kubelab'), knownCluster.cluster, knownCluster.tls);
+  const client = connectSupervisor(host.createWireContext('kubelab'), knownCluster.cluster, knownCluster.tls);
   try {
     const killReport =
       request.action === 'kill' && wait && names.length === 1
@@ -75,10 +75,10 @@ export async function control(
         ? client.control(killReport?.request ?? request)
         : controlEach(host, client, request, names),
     );
-    const unchanged = affectedComponents.filter(({ before: previousState }) => isNoOp(request, previousState));
-    const changedNames = affectedComponents.filter((target) => !unchanged.includes(target)).map(({ name }) => name);
+    const unchangedComponents = affectedComponents.filter(({ before: previousState }) => isNoOp(request, previousState));
+    const changedNames = affectedComponents.filter((target) => !unchangedComponents.includes(target)).map(({ name }) => name);
     if (changedNames.length > 0) host.terminal.print(`${changedNames.join(' and ')} ${pastTense[request.action]}`);
-    for (const target of unchanged)
+    for (const target of unchangedComponents)
       host.terminal.print(adaptQuotedCommands(host, dataDirectory, noOpMessage(request.action, target)));
     if (changedNames.length === 0) return;
     const lines =
@@ -86,8 +86,8 @@ export async function control(
     for (const line of lines) host.terminal.progress(line);
     if (request.action === 'kill' && wait && killReport === undefined)
       host.terminal.progress("'kubelab incidents last --follow' shows how the cluster responds");
-    const undo = undoHint(request, changedNames);
-    if (undo !== undefined) host.terminal.progress(undo);
+    const undoText = undoHint(request, changedNames);
+    if (undoText !== undefined) host.terminal.progress(undoText);
   } finally {
     await client.close();
   }

@@ -4,7 +4,7 @@ import { withWrapper } from '../../cluster/data-directory.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { wrapText } from '../../host/words.js';
 
-const width = 100;
+const wrapWidth = 100;
 
 type WaitingEvent = Extract<ScenarioEvent, { readonly state: 'waiting' }>;
 
@@ -14,7 +14,7 @@ type WaitingEvent = Extract<ScenarioEvent, { readonly state: 'waiting' }>;
  */
 export class LessonPresenter {
   readonly #terminal: Terminal;
-  readonly #wrapper: string | undefined;
+  readonly #kubelabCommand: string | undefined;
   /** Resolves with a line of the learner's input, or undefined if there is no input or after Ctrl-C. */
   readonly #readLine: () => Promise<string | undefined>;
   #openQuestion: { readonly lesson: Lesson; readonly prediction: string } | undefined;
@@ -23,7 +23,7 @@ export class LessonPresenter {
     { terminal, env }: Pick<CommandHost, 'terminal' | 'env'>,
     readLine: () => Promise<string | undefined>,
   ) {
-    this.#wrapper = env.KUBELAB_COMMAND;
+    this.#kubelabCommand = env.KUBELAB_COMMAND;
     this.#terminal = terminal;
     this.#readLine = readLine;
   }
@@ -32,9 +32,9 @@ export class LessonPresenter {
   async present({ lesson }: WaitingEvent): Promise<void> {
     this.revealAnswer();
     const { explain, ask } = lesson;
-    this.#print('', ...wrapText(explain, width));
+    this.#print('', ...wrapText(explain, wrapWidth));
     if (ask !== undefined)
-      this.#print('', ...wrapText(ask, width).map((line) => styled(this.#terminal, 'bold', line)));
+      this.#print('', ...wrapText(ask, wrapWidth).map((line) => styled(this.#terminal, 'bold', line)));
     const prompt =
       ask === undefined ? 'Press Enter to continue.' : 'Type your prediction, or just press Enter.';
     this.#terminal.progress(prompt);
@@ -49,12 +49,12 @@ export class LessonPresenter {
     if (lesson?.answer === undefined) return;
     this.#print('');
     if (prediction !== undefined && prediction !== '') this.#print(`You expected: ${prediction}`);
-    this.#print(...wrapText(`Answer: ${lesson.answer}`, width));
+    this.#print(...wrapText(`Answer: ${lesson.answer}`, wrapWidth));
     if (lesson.look !== undefined)
       this.#print(
         '',
         'Verify it in a second terminal:',
-        ...lesson.look.map((line) => `  ${withWrapper(line, this.#wrapper)}`),
+        ...lesson.look.map((line) => `  ${withWrapper(line, this.#kubelabCommand)}`),
       );
   }
 

@@ -60,7 +60,7 @@ async function followVerdict(
   const { terminal } = host;
   const liveLine = new LiveLine(terminal);
   let shownState = '';
-  const show = (report: VerdictReport) => {
+  const showStatus = (report: VerdictReport) => {
     if (options.output === 'json') terminal.print(JSON.stringify(report));
     else if (terminal.colour && report.state === shownState) liveLine.show(statusLine(host, report));
     else {
@@ -74,7 +74,7 @@ async function followVerdict(
   try {
     for await (const { head } of stream) {
       latestReport = parseVerdictReport(head);
-      show(latestReport);
+      showStatus(latestReport);
       if (latestReport.state === 'violated') break;
     }
   } catch (error) {

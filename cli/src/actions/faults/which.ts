@@ -1,4 +1,4 @@
-import { isTarget, roleOf, targetForms } from '@kubelab/chaos';
+import { isTarget, roleOf, targetSyntaxHelp } from '@kubelab/chaos';
 import { resolveTargets } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
 import { clusterOf } from '../../cluster/running-cluster.js';
@@ -25,7 +25,7 @@ export async function which(
 }
 
 async function resolveComponentNames(host: CommandHost, dataDirectory: string, target: string): Promise<string[]> {
-  if (!isTarget(target)) throw new UsageError(`'${target}' is not ${targetForms}`, 2);
+  if (!isTarget(target)) throw new UsageError(`'${target}' is not ${targetSyntaxHelp}`, 2);
   const { components } = await fetchClusterStatus(host, await clusterOf(host, dataDirectory));
   const componentNames = resolveTargets(target, components);
   if (componentNames.length > 0) return componentNames;

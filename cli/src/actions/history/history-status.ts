@@ -34,7 +34,7 @@ export function formatHistoryStatus(terminal: Terminal, status: HistoryStatus): 
   ]);
   const retentionHours = status.ageMaxMs / 3_600_000;
   const lines = [
-    ...table(terminal, ['PART', 'SIZE', 'LIMIT', 'OLDEST RECORD'], rows),
+    ...formatTable(terminal, ['PART', 'SIZE', 'LIMIT', 'OLDEST RECORD'], rows),
     '',
     `The oldest records are removed when a part reaches its size limit, or after ${retentionHours} ${retentionHours === 1 ? 'hour' : 'hours'}.`,
     ...formatGaps(terminal, gaps),
@@ -48,25 +48,25 @@ export function formatHistoryStatus(terminal: Terminal, status: HistoryStatus): 
 /** Formats a table of dropped records (gaps), totalled by source and record type (`lane`), oldest first. */
 function formatGaps(terminal: Terminal, gaps: readonly Gap[]): string[] {
   if (gaps.length === 0) return ['No records were dropped.'];
-  const sums = new Map<string, Gap>();
+  const totalsBySource = new Map<string, Gap>();
   for (const gap of gaps) {
     const key = `${gap.source} ${gap.lane}`;
-    sums.set(key, { ...gap, count: gap.count + (sums.get(key)?.count ?? 0) });
+    totalsBySource.set(key, { ...gap, count: gap.count + (totalsBySource.get(key)?.count ?? 0) });
   }
-  const rows = [...sums.values()]
+  const rows = [...totalsBySource.values()]
     .sort((a, b) => a.timeMs - b.timeMs)
     .slice(-sourcesShownMax)
     .map(({ source, lane, count, timeMs }) => [source, lane, String(count), formatTime(timeMs)]);
-  const omittedCount = sums.size - rows.length;
+  const omittedCount = totalsBySource.size - rows.length;
   return [
     '',
     'Most recent records dropped before they could be stored:',
-    ...table(terminal, ['SOURCE', 'RECORDS', 'DROPPED', 'LAST TIME'], rows),
+    ...formatTable(terminal, ['SOURCE', 'RECORDS', 'DROPPED', 'LAST TIME'], rows),
     ...(omittedCount > 0 ? [`and ${omittedCount} more; -o json lists them`] : []),
   ];
 }
 
-function table(terminal: Terminal, header: readonly string[], rows: readonly string[][]): string[] {
+function formatTable(terminal: Terminal, header: readonly string[], rows: readonly string[][]): string[] {
   const [headerLine = '', ...lines] = columns([header, ...rows]);
   return [styled(terminal, 'bold', headerLine), ...lines];
 }

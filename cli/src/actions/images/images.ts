@@ -69,15 +69,15 @@ export async function pullImageByName(host: CommandHost, dataDirectory: string, 
   const { world, terminal } = host;
   const name = await withImages(host, dataDirectory, async (images) => {
     const progressLine = new LiveLine(terminal);
-    let showing = Promise.resolve();
+    let progressUpdate = Promise.resolve();
     const timer = world.timers.setInterval(() => {
-      showing = showProgress(images, progressLine);
+      progressUpdate = showProgress(images, progressLine);
     }, progressIntervalMs);
     try {
       return await images.pull(reference, await readRegistryCredentials(host, parseReference(reference)));
     } finally {
       timer.cancel();
-      await showing;
+      await progressUpdate;
       progressLine.clear();
     }
   });

@@ -105,15 +105,15 @@ export function timelineLines(
   ];
 }
 
-function widthsOf({ steps, startMs, lastMs }: Incident) {
+function columnWidths({ steps, startMs, lastMs }: Incident) {
   const time = Math.max(timeWidthMin, offsetText(lastMs - startMs).length);
-  const who = Math.max(componentWidthMin, ...steps.map(({ instance }) => instance.length));
-  return { time, who, indent: '* 123 '.length + time + 2 + who + 2 };
+  const component = Math.max(componentWidthMin, ...steps.map(({ instance }) => instance.length));
+  return { time, component, indent: '* 123 '.length + time + 2 + component + 2 };
 }
 
 export function rowLines(terminal: Terminal, incident: Incident, rows: readonly TimelineRow[]): string[] {
   const lastRecoveryRow = recoveryRow(rows, incident);
-  const divider = `${'-'.repeat(widthsOf(incident).indent - 2)}  ${recoveryLabel(incident).toLowerCase()}`;
+  const divider = `${'-'.repeat(columnWidths(incident).indent - 2)}  ${recoveryLabel(incident).toLowerCase()}`;
   return rows.flatMap((row) => [
     ...stepLines(terminal, incident, row),
     ...(row === lastRecoveryRow ? [styled(terminal, 'green', divider)] : []),
@@ -126,7 +126,7 @@ export function stepLines(
   { step, wait, folded }: TimelineRow,
 ): string[] {
   const { startMs } = incident;
-  const widths = widthsOf(incident);
+  const widths = columnWidths(incident);
   const availableWidth = (terminal.columns ?? 0) - widths.indent - 1;
   const width = availableWidth < textWidthMin ? Number.POSITIVE_INFINITY : availableWidth;
   const prefix = `${step.isMain ? '*' : ' '} ${String(step.number).padStart(3)} ${offsetText(step.timeMs - startMs).padStart(widths.time)}`;
@@ -141,16 +141,16 @@ export function stepLines(
     const fits = `${wrappedLines.at(-1)}  ${causesText}`.length <= width;
     styledLines.push(`${fits ? `${styledLines.pop()}  ` : ''}${styled(terminal, 'dim', causesText)}`);
   }
-  const waited = wait && `${waitText(wait)} ${wait.setting} ${settingText(wait)}`;
+  const waitNote = wait && `${waitText(wait)} ${wait.setting} ${settingText(wait)}`;
   const foldedNote = folded.length === 0 ? undefined : `and ${foldedText(folded, startMs)}`;
   const [firstLine, ...otherLines] = [
     ...styledLines,
-    ...wrapText(width, waited).map((text) => styled(terminal, 'yellow', text)),
+    ...wrapText(width, waitNote).map((text) => styled(terminal, 'yellow', text)),
     ...wrapText(width, foldedNote).map((text) => styled(terminal, 'dim', text)),
   ];
-  const who = formatComponentName(terminal, step.instance, widths.who);
+  const component = formatComponentName(terminal, step.instance, widths.component);
   return [
-    `${styled(terminal, step.isMain ? 'bold' : 'dim', prefix)}  ${who}  ${firstLine}`,
+    `${styled(terminal, step.isMain ? 'bold' : 'dim', prefix)}  ${component}  ${firstLine}`,
     ...otherLines.map((text) => `${' '.repeat(widths.indent)}${text}`),
   ];
 }
@@ -165,8 +165,8 @@ export function closingLines(terminal: Terminal, incident: Incident, formatComma
 function furtherCommands(incident: Incident): string[] {
   const { id, steps, subjects, state } = incident;
   const { sinceMs, untilMs } = paddedPeriod(incident);
-  const timestamp = (ms: number) => new Date(ms).toISOString().replace('.000', '');
-  const periodFlags = `--since ${timestamp(sinceMs)}${state === 'ongoing' ? '' : ` --until ${timestamp(untilMs)}`}`;
+  const formatTimestamp = (ms: number) => new Date(ms).toISOString().replace('.000', '');
+  const periodFlags = `--since ${formatTimestamp(sinceMs)}${state === 'ongoing' ? '' : ` --until ${formatTimestamp(untilMs)}`}`;
   const mainSteps = steps.filter(({ isMain }) => isMain);
   const [pod] = [...subjects, ...[...mainSteps, ...steps].map(({ subject }) => subject)].flatMap(
     (subject) => podOf(subject) ?? [],
@@ -178,7 +178,7 @@ function furtherCommands(incident: Incident): string[] {
     ...(state === 'ongoing' ? [`incidents ${id} --follow`] : []),
     ...(mainRows(incident).length < steps.length ? [`incidents ${id} --all`] : []),
     `logs ${periodFlags}`,
-    ...(podArgs === undefined ? [] : [`logs ${podArgs} --since ${timestamp(sinceMs - podLogLookbackMs)}`]),
+    ...(podArgs === undefined ? [] : [`logs ${podArgs} --since ${formatTimestamp(sinceMs - podLogLookbackMs)}`]),
     ...(podArgs === undefined ? [] : [`trace ${podArgs}`]),
     `incidents ${id} --save incident-${id}.html`,
   ];

@@ -3,7 +3,7 @@ import { ApiError, type Node, nodeKind } from '@kubelab/api';
 import { withApiClient } from '@kubelab/supervisor/api-client';
 import { type Terminal, UsageError } from '@kubelab/terminal';
 import { requireCluster, requireRunning } from '../../cluster/running-cluster.js';
-import { type BootstrapToken, tokenSecret } from '../../features/join/objects.js';
+import { type BootstrapToken, buildTokenSecret } from '../../features/join/objects.js';
 import {
   clientFor,
   discoverComposeJoinNetwork,
@@ -42,11 +42,11 @@ export async function printJoinCommand(
   const { cluster, tls } = knownCluster;
   const processNetwork = cluster.containers === true ? undefined : requireProcessJoinNetwork(host, cluster);
   await requireRunning(world, knownCluster);
-  return withApiClient(host.wireContext('kubelab'), knownCluster, async (client) => {
+  return withApiClient(host.createWireContext('kubelab'), knownCluster, async (client) => {
     const joinNetwork = processNetwork ?? (await discoverComposeJoinNetwork(client, cluster));
     const token = newToken(world, options.ttl);
     await prepare(client, joinNetwork, tls.caPem, cluster);
-    await clientFor(client, tokenSecret(token)).create(tokenSecret(token));
+    await clientFor(client, buildTokenSecret(token)).create(buildTokenSecret(token));
     if (!(await waitForSignature(world, client, token.id)))
       terminal.progress(
         "warning: no controller-manager has signed cluster-info for this token yet, so kubeadm will wait; see 'kubelab status'",

@@ -19,12 +19,12 @@ import { withOverloadNotice } from '../../features/lifecycle/overload-notice.js'
 import {
   listNonComposePaths,
   requireKubelabDirectory,
-  stopByHandCluster,
+  stopManualCluster,
   stopOrphanedPods,
   stopSupervisor,
 } from '../../features/lifecycle/shutdown.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { uninterrupted } from '../../host/signals.adapter.js';
+import { deferSignals } from '../../host/signals.adapter.js';
 
 /**
  * Stops the cluster of a data directory, whether it runs in this terminal or in the background. With `wipe`,
@@ -51,9 +51,9 @@ export async function down(
     if (options.wipe) await requireKubelabDirectory(host, dataDirectory);
     return;
   }
-  const shutdown = { dataDirectory, cluster, isComposeRunning, useComposeError };
+  const shutdownContext = { dataDirectory, cluster, isComposeRunning, useComposeError };
   await withCommandLock(host, { target: dataDirectory, command: 'down' }, () =>
-    uninterrupted(() => stopCluster(host, shutdown, options)),
+    deferSignals(() => stopCluster(host, shutdownContext, options)),
   );
 }
 
@@ -66,18 +66,18 @@ interface ShutdownContext {
 
 async function stopCluster(
   host: CommandHost,
-  shutdown: ShutdownContext,
+  shutdownContext: ShutdownContext,
   options: { wipe: boolean },
 ): Promise<void> {
   const { world, terminal } = host;
-  const { dataDirectory, cluster, isComposeRunning, useComposeError } = shutdown;
-  const wasStopped =
+  const { dataDirectory, cluster, isComposeRunning, useComposeError } = shutdownContext;
+  const didStopCluster =
     cluster !== 'damaged' &&
     (await withOverloadNotice(
       host,
-      cluster.byHand ? stopByHandCluster(host, dataDirectory) : stopSupervisor(host, cluster),
+      cluster.byHand ? stopManualCluster(host, dataDirectory) : stopSupervisor(host, cluster),
     ));
-  if (isComposeRunning && !wasStopped) throw useComposeError;
+  if (isComposeRunning && !didStopCluster) throw useComposeError;
   // An unresponsive supervisor may still be running. It then holds this lock, which prevents the removal of
   // its pods and data.
   const lock = await lockCluster(host, dataDirectory, {
@@ -88,7 +88,7 @@ async function stopCluster(
   try {
     // With a damaged cluster.json, this could be a `kubelab by-hand` cluster, whose components must be
     // stopped explicitly.
-    if (cluster === 'damaged') await stopByHandCluster(host, dataDirectory);
+    if (cluster === 'damaged') await stopManualCluster(host, dataDirectory);
     // Cleans up after a killed supervisor. Components exit with the supervisor, but pods that run directly on
     // the machine survive. If the cluster ran in separate Linux namespaces, the kernel has killed its pods
     // and only the cgroup remains.
@@ -97,7 +97,7 @@ async function stopCluster(
     if (cluster !== 'damaged' && placement === 'machine') await unblockRanges(world, cluster);
     await unmergeKubeconfig(host, dataDirectory);
     const stateNote = options.wipe ? '' : '; its state is kept';
-    terminal.print(wasStopped ? `the cluster is down${stateNote}` : 'no cluster was running');
+    terminal.print(didStopCluster ? `the cluster is down${stateNote}` : 'no cluster was running');
     if (isComposeRunning)
       terminal.progress("the Docker Compose cluster is still running; stop it with 'docker compose stop'");
     if (!options.wipe) return;

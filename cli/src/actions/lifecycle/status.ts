@@ -1,4 +1,4 @@
-import { unfinishedChange } from '@kubelab/supervisor/control';
+import { unfinishedChangeAdvice } from '@kubelab/supervisor/control';
 import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { formatEmptyServices } from '../../cluster/empty-services.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
@@ -7,7 +7,7 @@ import { hasPendingWork } from '../../features/compose/docker-note.js';
 import { assessHealth, probeApi } from '../../features/lifecycle/health.js';
 import { remediesOf } from '../../features/lifecycle/remedies.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { statusTable } from '../component-text.js';
+import { formatStatusTable } from '../component-text.js';
 
 /** Prints the state of every component. The exit code is 1 while the cluster is not ready. */
 export async function status(
@@ -23,10 +23,10 @@ export async function status(
   if (output === 'json') {
     terminal.print(JSON.stringify({ ...currentStatus, health, servicesWithoutEndpoints: emptyServices }, null, 2));
   } else {
-    for (const line of statusTable(terminal, currentStatus.components)) terminal.print(line);
+    for (const line of formatStatusTable(terminal, currentStatus.components)) terminal.print(line);
     terminal.print('');
-    const unfinished = (await hasPendingWork(host.world, knownCluster.cluster)) ? [unfinishedChange] : [];
-    for (const line of new Set([...remediesOf(currentStatus.components), ...unfinished]))
+    const pendingChangeLines = (await hasPendingWork(host.world, knownCluster.cluster)) ? [unfinishedChangeAdvice] : [];
+    for (const line of new Set([...remediesOf(currentStatus.components), ...pendingChangeLines]))
       terminal.print(adaptQuotedCommands(host, dataDirectory, line));
     for (const line of [...formatEmptyServices(emptyServices ?? []), `${currentStatus.api} ${healthText}`])
       terminal.print(adaptQuotedCommands(host, dataDirectory, line));

@@ -14,7 +14,7 @@ const pollMs = 100;
 /** A component that has exited this many times in a row cannot start, so `up` stops waiting. */
 const exitsMax = 3;
 /** How long to wait for optional components after all others are ready. */
-const stragglerMs = 20_000;
+const optionalGraceMs = 20_000;
 
 const isFullyReady = ({ ready, change }: ComponentStatus) => ready && change?.phase !== 'joining';
 const isCrashLooping = ({ ready, restarts }: ComponentStatus) => !ready && restarts >= exitsMax;
@@ -34,18 +34,18 @@ function isOptional(component: ComponentStatus, components: readonly ComponentSt
  * Waits for the cluster during `kubelab up`, printing each component as it becomes ready. Throws UsageError
  * if a required component cannot start.
  */
-export const untilReady: typeof watchStartup = (world, terminal, ...rest) =>
+export const waitUntilReady: typeof watchStartup = (world, terminal, ...rest) =>
   withOverloadNotice({ world, terminal }, watchStartup(world, terminal, ...rest));
 
 async function watchStartup(
   world: Pick<World, 'clock' | 'disk' | 'timers'>,
   terminal: Terminal,
   pollProgress: RunningCluster['progress'],
-  startedMs: number,
+  startedAtMs: number,
   listActiveFaults: () => Promise<readonly string[]> = async () => [],
 ): Promise<void> {
   const printedNames = new Set<string>();
-  const readElapsedMs = () => world.clock.monotonicMs() - startedMs;
+  const readElapsedMs = () => world.clock.monotonicMs() - startedAtMs;
   const deadline = new LoadAwareDeadline(world, progressDeadlineMs);
   let readyCount = 0;
   let lastBlockedAtMs = 0;
@@ -69,13 +69,13 @@ async function watchStartup(
     const crashingComponent = blockingComponents.find(isCrashLooping);
     if (crashingComponent !== undefined) throw new UsageError(`${crashingComponent.name} cannot start: ${lastErrorOf(crashingComponent)}`);
     if (blockingComponents.length > 0 || unreadyComponents.length === 0) lastBlockedAtMs = readElapsedMs();
-    else if (unreadyComponents.every(isCrashLooping) || readElapsedMs() - lastBlockedAtMs > stragglerMs) {
-      for (const component of unreadyComponents) terminal.progress(warningAbout(component));
+    else if (unreadyComponents.every(isCrashLooping) || readElapsedMs() - lastBlockedAtMs > optionalGraceMs) {
+      for (const component of unreadyComponents) terminal.progress(formatUnreadyWarning(component));
       return;
     }
     // A fault injected in the previous run may keep components down. Healing it needs a running cluster, so
     // `up` succeeds with a warning.
-    const isStuck = unreadyComponents.length > 0 && readElapsedMs() - lastReadyAtMs > stragglerMs;
+    const isStuck = unreadyComponents.length > 0 && readElapsedMs() - lastReadyAtMs > optionalGraceMs;
     const faults = isStuck ? await listActiveFaults() : [];
     if (faults.length > 0) return terminal.progress(faultWarning(unreadyComponents, faults));
     if (await deadline.hasPassed()) throw notReadyError(status, readElapsedMs());
@@ -85,7 +85,7 @@ async function watchStartup(
 
 const lastErrorOf = ({ lastError }: ComponentStatus) => lastError ?? 'it printed no error';
 
-function warningAbout(component: ComponentStatus): string {
+function formatUnreadyWarning(component: ComponentStatus): string {
   const { name, kind, change } = component;
   if (change !== undefined)
     return `warning: ${name} is still ${change.phase}; 'kubelab status' shows its progress`;

@@ -14,7 +14,7 @@ import {
   startSupervisor,
   supervisorFlags,
 } from '@kubelab/supervisor/processes';
-import { startInside } from '@kubelab/supervisor/rootless';
+import { startRootlessCluster } from '@kubelab/supervisor/rootless';
 import { shellQuote, UsageError } from '@kubelab/terminal';
 import type { TlsMaterial, World } from '@kubelab/world';
 import { lockCluster } from '../../cluster/cluster-lock.js';
@@ -22,14 +22,14 @@ import { withCommandLock } from '../../cluster/command-lock.js';
 import { clusterFlag } from '../../cluster/data-directory.js';
 import { findRunningComposeCluster } from '../../cluster/running-cluster.js';
 import { restorePendingBackup } from '../../features/backup/waiting.js';
-import { storedFaults } from '../../features/faults/stored-faults.js';
+import { readUnhealedFaults } from '../../features/faults/stored-faults.js';
 import { mergeKubeconfig, unmergeKubeconfig } from '../../features/kubeconfig/merged.js';
 import { type Lifetime, stopOnProcessExit } from '../../features/lifecycle/lifetime.js';
 import { reserveSubnet, requireFreePorts, requireUnusedPodRange } from '../../features/machine/preflight.js';
 import { tuningArguments } from '../../features/settings/tuning.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { invokedCommand } from '../../host/invoked-command.js';
-import { untilReady } from './until-ready.js';
+import { waitUntilReady } from './until-ready.js';
 import { commonSuggestions, hasDashboard, printWelcome, type SuggestedCommand } from './welcome.js';
 
 export interface UpOptions extends Lifetime {
@@ -41,9 +41,9 @@ export interface UpOptions extends Lifetime {
    */
   readonly prepared?: boolean;
   /** When the command began, by the monotonic clock. */
-  readonly startedMs: number;
+  readonly startedAtMs: number;
   /** Optional features that this machine does not support, as found before the start. */
-  readonly unavailable: readonly string[];
+  readonly unavailableFeatures: readonly string[];
 }
 
 /** The background process of `up --detach` reports each unavailable feature in a line with this prefix. */
@@ -59,21 +59,21 @@ export async function up(
   options: UpOptions,
 ): Promise<RunningCluster> {
   const { world, terminal } = host;
-  const { startedMs } = options;
+  const { startedAtMs } = options;
   const { tls, release } = await prepareStart(host, cluster, options);
-  const started = { ...cluster, startedAtMs: world.clock.nowMs() };
-  await writeCluster(world, started);
+  const startedCluster = { ...cluster, startedAtMs: world.clock.nowMs() };
+  await writeCluster(world, startedCluster);
   const paths = clusterPaths(cluster.dataDirectory);
   await world.disk.writeFileAtomic(paths.supervisorPid, `${host.pid}\n`);
-  const unavailable = [...options.unavailable];
+  const unavailableFeatures = [...options.unavailableFeatures];
   const onUnavailable = (feature: string) => {
     if (options.prepared) terminal.progress(`${unavailablePrefix}${feature}`);
-    else unavailable.push(feature);
+    else unavailableFeatures.push(feature);
   };
   const runningCluster =
     placementOf(host, cluster) !== 'machine'
-      ? await startInside(host, cluster, tls, onUnavailable)
-      : await startInThisProcess(host, started, tls);
+      ? await startRootlessCluster(host, cluster, tls, onUnavailable)
+      : await startInThisProcess(host, startedCluster, tls);
   host.onInterrupt(async () => {
     terminal.progress('stopping ...');
     await runningCluster.shutdown();
@@ -88,17 +88,17 @@ export async function up(
     const earlyExit = done.then(() => {
       throw new UsageError('the cluster was stopped during startup');
     });
-    const listFaults = () => storedFaults(world, cluster.dataDirectory);
+    const listFaults = () => readUnhealedFaults(world, cluster.dataDirectory);
     await Promise.race([
       earlyExit,
-      untilReady(world, terminal, (readyCount) => runningCluster.progress(readyCount), startedMs, listFaults),
+      waitUntilReady(world, terminal, (readyCount) => runningCluster.progress(readyCount), startedAtMs, listFaults),
     ]);
   } catch (error) {
     await runningCluster.shutdown();
     throw error;
   }
-  const tookMs = world.clock.monotonicMs() - startedMs;
-  await printUpWelcome(host, { cluster, tls }, { ...options, unavailable, tookMs, detached: false });
+  const tookMs = world.clock.monotonicMs() - startedAtMs;
+  await printUpWelcome(host, { cluster, tls }, { ...options, unavailableFeatures, tookMs, detached: false });
   return { ...runningCluster, done };
 }
 
@@ -109,7 +109,7 @@ function startInThisProcess(
   tls: TlsMaterial,
 ): Promise<RunningCluster> {
   const paths = clusterPaths(cluster.dataDirectory);
-  const context = host.wireContext('supervisor', paths.supervisorLog);
+  const context = host.createWireContext('supervisor', paths.supervisorLog);
   const { world, node, root, childEnv: env } = host;
   const { log } = context.telemetry;
   return startSupervisor({
@@ -167,7 +167,7 @@ export async function upDetached(
   cluster: ClusterOptions,
   options: UpOptions,
 ): Promise<void> {
-  const { untilExitOf, startedMs } = options;
+  const { untilExitOf, startedAtMs } = options;
   const { world, terminal } = host;
   const { tls, release } = await prepareStart(host, cluster, options);
   // The background process reads the components from cluster.json.
@@ -216,7 +216,7 @@ export async function upDetached(
   const earlyExit = child.exited.then(async () => {
     throw new UsageError((await readLines(world, outputPath)).at(-1) ?? 'the cluster exited during startup');
   });
-  const context = host.wireContext('kubelab');
+  const context = host.createWireContext('kubelab');
   const client = connectSupervisor(context, cluster, tls);
   try {
     const pollProgress = async (readyCount: number) => {
@@ -226,8 +226,8 @@ export async function upDetached(
         return undefined; // The supervisor is not ready yet. `exited` reports if it has failed.
       }
     };
-    const listFaults = () => storedFaults(world, cluster.dataDirectory);
-    await Promise.race([earlyExit, untilReady(world, terminal, pollProgress, startedMs, listFaults)]);
+    const listFaults = () => readUnhealedFaults(world, cluster.dataDirectory);
+    await Promise.race([earlyExit, waitUntilReady(world, terminal, pollProgress, startedAtMs, listFaults)]);
   } catch (error) {
     // A process that cannot start exits on its own. Make sure that it is gone before this command returns.
     child.kill('SIGTERM');
@@ -236,9 +236,9 @@ export async function upDetached(
   } finally {
     await client.close();
   }
-  const unavailable = [...options.unavailable, ...(await readUnavailableFeatures(world, outputPath))];
-  const tookMs = world.clock.monotonicMs() - startedMs;
-  await printUpWelcome(host, { cluster, tls }, { ...options, unavailable, tookMs, detached: true });
+  const unavailableFeatures = [...options.unavailableFeatures, ...(await readUnavailableFeatures(world, outputPath))];
+  const tookMs = world.clock.monotonicMs() - startedAtMs;
+  await printUpWelcome(host, { cluster, tls }, { ...options, unavailableFeatures, tookMs, detached: true });
 }
 
 async function readLines(world: World, path: string): Promise<string[]> {
@@ -296,9 +296,9 @@ async function printUpWelcome(
   const stopHint = options.detached
     ? `The cluster is running in the background. Check it with '${kubelab} status', stop it with '${kubelab} down'.`
     : 'Ctrl-C stops the cluster and keeps its state.';
-  await printWelcome(host.terminal, knownCluster, { tookMs: options.tookMs, kubeconfigCommand, suggestions, stopHint });
-  if (options.unavailable.length > 0)
+  await printWelcome(host.terminal, knownCluster, { startupMs: options.tookMs, kubeconfigCommand, suggestions, stopHint });
+  if (options.unavailableFeatures.length > 0)
     host.terminal.progress(
-      `note: not available here: ${options.unavailable.join(', ')}. Run '${kubelab} doctor' for details.`,
+      `note: not available here: ${options.unavailableFeatures.join(', ')}. Run '${kubelab} doctor' for details.`,
     );
 }

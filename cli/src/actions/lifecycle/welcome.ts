@@ -6,7 +6,7 @@ import { dashboardLink } from '../../features/access/dashboard-link.js';
 export type SuggestedCommand = readonly [command: string, about: string];
 
 export interface Welcome {
-  readonly tookMs: number;
+  readonly startupMs: number;
   /** The command that points the user's kubectl at the cluster. */
   readonly kubeconfigCommand: string;
   /** The commands that are suggested under "Try:". */
@@ -28,14 +28,14 @@ export const hasDashboard = (cluster: ClusterOptions): boolean =>
 export async function printWelcome(
   terminal: Terminal,
   knownCluster: KnownCluster,
-  { tookMs, kubeconfigCommand, suggestions, stopHint }: Welcome,
+  { startupMs, kubeconfigCommand, suggestions, stopHint }: Welcome,
 ): Promise<void> {
   const bold = (text: string) => styled(terminal, 'bold', text);
   const width = Math.max(...suggestions.map(([command]) => command.length));
   const { minor, isStrict } = knownCluster.cluster.kubernetesVersion ?? oldestVersion;
   const lines = [
     '',
-    `kubelab is ready at ${bold(apiUrl(knownCluster.cluster))} after ${(tookMs / 1000).toFixed(1)} s`,
+    `kubelab is ready at ${bold(apiUrl(knownCluster.cluster))} after ${(startupMs / 1000).toFixed(1)} s`,
     `Kubernetes 1.${minor}, with ${isStrict ? 'strict' : 'lenient'} validation`,
     '',
     `  ${bold(kubeconfigCommand)}`,

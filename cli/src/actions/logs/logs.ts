@@ -1,4 +1,4 @@
-import { SeenGaps, withGaps } from '@kubelab/history/log-gaps';
+import { SeenGaps, mergeLinesAndGaps } from '@kubelab/history/log-gaps';
 import type { LogFilter, LogResponse } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
 import { components } from '@kubelab/supervisor/cluster';
@@ -8,7 +8,7 @@ import { clusterOf } from '../../cluster/running-cluster.js';
 import { resolveNamespace } from '../../features/kubeconfig/chosen-namespace.js';
 import { buildLogFilter, type Selection } from '../../features/logs/filter.js';
 import { explainNoLines } from '../../features/logs/no-lines.js';
-import { followPages, type QueryLogs, storedPages } from '../../features/logs/pages.js';
+import { followPages, type QueryLogs, readStoredPages } from '../../features/logs/pages.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { type LogFormat, LogPrinter } from './printer.js';
 
@@ -67,24 +67,24 @@ export async function printLogs(
   let position = '';
   let printedCount = 0;
   let deferredGaps: Gap[] = [];
-  for await (const { lines, gaps, older, ...page } of storedPages(queryLogs, filter, lineLimit)) {
+  for await (const { lines, gaps, older, ...page } of readStoredPages(queryLogs, filter, lineLimit)) {
     // Omits gaps that are older than the first line shown by --tail. Defers gaps that are newer than this
     // page's last line.
     const beginsTail = printedCount === 0 && (older !== undefined || lineLimit === 0);
     const fromMs = beginsTail ? (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY) : 0;
     const toMs = lines.at(-1)?.timeMs ?? 0;
-    const unprinted = [...deferredGaps, ...seenGaps.add(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
-    deferredGaps = unprinted.filter(({ timeMs }) => timeMs > toMs);
+    const unprintedGaps = [...deferredGaps, ...seenGaps.add(gaps)].filter(({ timeMs }) => timeMs >= fromMs);
+    deferredGaps = unprintedGaps.filter(({ timeMs }) => timeMs > toMs);
     await printer.print(
-      withGaps(
+      mergeLinesAndGaps(
         lines,
-        unprinted.filter(({ timeMs }) => timeMs <= toMs),
+        unprintedGaps.filter(({ timeMs }) => timeMs <= toMs),
       ),
     );
     printedCount += lines.length;
     position = page.position;
   }
-  await printer.print(withGaps([], deferredGaps));
+  await printer.print(mergeLinesAndGaps([], deferredGaps));
   if (printedCount === 0 && lineLimit > 0) {
     const { message, isUnknownSource } = await explainNoLines(queryLogs, filter, request.components);
     if (isUnknownSource && (!follow || filter.component !== undefined)) throw new UsageError(message);
@@ -93,7 +93,7 @@ export async function printLogs(
   if (!follow) return;
   const note = (text: string) => printer.printNotice(text);
   for await (const { lines, gaps } of followPages(queryLogs, filter, position, { timers: world.timers, note }))
-    await printer.print(withGaps(lines, seenGaps.add(gaps)));
+    await printer.print(mergeLinesAndGaps(lines, seenGaps.add(gaps)));
 }
 
 /** Expands the prefix of a trace's id, as other commands print it, to the whole id. */

@@ -1,7 +1,7 @@
 import { gapText, type LogEntry } from '@kubelab/history/log-gaps';
 import type { LogLine } from '@kubelab/history/logs';
 import { formatLogLine, printable } from '@kubelab/telemetry';
-import { styled, type Terminal, terminalLine } from '@kubelab/terminal';
+import { styled, type Terminal, renderLine } from '@kubelab/terminal';
 
 export type LogFormat = 'text' | 'raw' | 'json';
 
@@ -57,7 +57,7 @@ export class LogPrinter {
   }
 
   /**
-   * The line's text must not go through `terminalLine`, which would turn any style markers in it into
+   * The line's text must not go through `renderLine`, which would turn any style markers in it into
    * colours.
    */
   #formatLine(line: LogLine): string {
@@ -67,10 +67,10 @@ export class LogPrinter {
     const terminal = this.#terminal;
     if (line.component !== undefined) return formatLogLine(line.text, { colour: terminal.colour });
     const { namespace, pod = '', container } = line;
-    const sum = [...pod].reduce((total, letter) => total + letter.charCodeAt(0), 0);
-    const source = styled(terminal, podColours[sum % podColours.length] ?? 'green', `${namespace}/${pod}`);
+    const nameHash = [...pod].reduce((total, letter) => total + letter.charCodeAt(0), 0);
+    const source = styled(terminal, podColours[nameHash % podColours.length] ?? 'green', `${namespace}/${pod}`);
     const prefix = `${styled(terminal, 'dim', timeOfDay(line.timeMs))} ${source} ${styled(terminal, 'dim', `${container}`)}`;
-    return `${terminalLine(prefix)} ${printable(line.text)}${line.partial ? ' [continues]' : ''}`;
+    return `${renderLine(prefix)} ${printable(line.text)}${line.partial ? ' [continues]' : ''}`;
   }
 
   #flush(): void {

@@ -15,7 +15,7 @@ export async function metrics(host: CommandHost, dataDirectory: string, name: st
     throw new UsageError(
       `unknown component '${name}'; choose from: ${allComponents.map((component) => component.name).join(', ')}`,
     );
-  const context = host.wireContext('kubelab');
+  const context = host.createWireContext('kubelab');
   if (spec.kind === 'apiserver' || spec.kind === 'kubelet') {
     const apiserverAddresses = allComponents.filter(({ kind }) => kind === 'apiserver').map(({ listen }) => listen);
     const targetAddresses = spec.kind === 'apiserver' ? [spec.listen] : apiserverAddresses;

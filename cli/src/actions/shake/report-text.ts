@@ -17,11 +17,11 @@ import {
   outcomeLabels,
   outputCharactersMax,
   outputLinesMax,
-  stackLine,
+  stackLinePattern,
 } from '../../features/shake/report.js';
 import { counted } from '../../host/words.js';
 
-function section(title: string, lines: readonly string[], linesMax = listLinesMax): string[] {
+function formatSection(title: string, lines: readonly string[], linesMax = listLinesMax): string[] {
   if (lines.length === 0) return [];
   const overflowLines = lines.length > linesMax ? [`and ${lines.length - linesMax} more (use -o json for all)`] : [];
   return [`${title}:`, ...[...lines.slice(0, linesMax), ...overflowLines].map((line) => `  ${line}`)];
@@ -33,7 +33,7 @@ function section(title: string, lines: readonly string[], linesMax = listLinesMa
  */
 function excerptOf(output: readonly string[]): string[] {
   const lines = output
-    .filter((line) => !stackLine.test(line))
+    .filter((line) => !stackLinePattern.test(line))
     .map((line) => [...line.replace(leadingTimePattern, '').replaceAll('\t', ' ')])
     .map((characters) =>
       characters.length > outputCharactersMax
@@ -52,15 +52,15 @@ function formatFinding(finding: Finding, results: readonly PlanResult[]): string
       differences.some(({ text }) => text === other.reason) ? other.plan : `${other.plan} (${other.reason})`,
     );
   return [
-    ...section('Plan', [plan ?? 'no faults']),
-    ...section(
+    ...formatSection('Plan', [plan ?? 'no faults']),
+    ...formatSection(
       'Differences',
       differences.map(({ text }) => text),
     ),
-    ...section('Timeline', timeline, timeline.length),
-    ...section("Last lines of the operator's output (use --verbose for all)", excerptOf(output)),
-    ...section('Other plans with this result', otherPlans),
-    ...section('To reproduce', [command]),
+    ...formatSection('Timeline', timeline, timeline.length),
+    ...formatSection("Last lines of the operator's output (use --verbose for all)", excerptOf(output)),
+    ...formatSection('Other plans with this result', otherPlans),
+    ...formatSection('To reproduce', [command]),
   ];
 }
 
@@ -79,16 +79,16 @@ export function formatReport(report: Report): string[] {
   const skippedPlans = plansWithOutcome('notRun');
   const sections = [
     ...findings.map((finding, index) => [`FINDING ${index + 1}`, ...formatFinding(finding, plans)]),
-    section('Not compared, because the values vary even without faults', report.varying),
-    section(
+    formatSection('Not compared, because the values vary even without faults', report.varying),
+    formatSection(
       'The fault never fired',
       plansWithOutcome('notFired').map(({ plan }) => plan),
     ),
-    section(
+    formatSection(
       'Inconclusive',
       plansWithOutcome('inconclusive').map(({ plan, reason }) => `${plan}: ${reason}`),
     ),
-    section(
+    formatSection(
       `Not run, because ${skippedPlans[0]?.reason}`,
       skippedPlans.map(({ plan }) => plan),
     ),

@@ -46,7 +46,7 @@ export interface ShakeFlags extends ClusterFlags {
 }
 
 interface Invocation {
-  readonly scenario: string;
+  readonly scenarioFile: string;
   readonly operatorCommand: readonly string[];
   readonly flags: ShakeFlags;
   /** The flags that are needed to reproduce a run. */
@@ -70,7 +70,7 @@ export async function shake(host: CommandHost, invocation: Invocation): Promise<
 async function searchAndReport(host: CommandHost, invocation: Invocation): Promise<number> {
   const { world, terminal } = host;
   const { flags } = invocation;
-  const options = await searchOptionsOf(host, invocation);
+  const options = await readSearchOptions(host, invocation);
   const { launchCluster, jobs } = await createClusterStarter(host, invocation).catch(rethrowStartError);
   const junitPath = flags.junit === undefined ? undefined : host.resolvePath(flags.junit);
   if (junitPath !== undefined) await world.disk.makeDirectory(dirname(junitPath));
@@ -143,9 +143,9 @@ async function createClusterStarter(
   };
 }
 
-async function searchOptionsOf(
+async function readSearchOptions(
   host: CommandHost,
-  { scenario: file, flags }: Invocation,
+  { scenarioFile: file, flags }: Invocation,
 ): Promise<Omit<SearchOptions, 'jobs'>> {
   if (flags.jobs > 1 && flags.port)
     throw new UsageError(
@@ -186,13 +186,13 @@ function identityOf(serviceAccount: string | undefined): RunSettings['identity']
 }
 
 function reproduceCommand(
-  { scenario, operatorCommand, reproduceFlags }: Invocation,
+  { scenarioFile, operatorCommand, reproduceFlags }: Invocation,
   plan: Plan | undefined,
   steps: readonly number[],
 ): string {
   const selectionFlags = ['--steps', steps.filter((step) => step > 0).join(',') || '0'];
   if (plan !== undefined) selectionFlags.push('--plan', planText(plan));
-  return ['kubelab', 'shake', ...reproduceFlags, ...selectionFlags, scenario, '--', ...operatorCommand]
+  return ['kubelab', 'shake', ...reproduceFlags, ...selectionFlags, scenarioFile, '--', ...operatorCommand]
     .map(shellQuote)
     .join(' ');
 }

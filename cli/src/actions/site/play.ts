@@ -10,7 +10,7 @@ import { UsageError } from '@kubelab/terminal';
 import type { Disk } from '@kubelab/world';
 import type { CustomFolders } from '../../features/site/site-files.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { type BuiltSite, withTab } from './tab.adapter.js';
+import { type BuiltSite, withSimulatedTab } from './tab.adapter.js';
 
 interface MaterialTest {
   readonly title: string;
@@ -43,7 +43,7 @@ export async function testCustomMaterial(
       terminal.print(`skipped ${title}: it does not run in a tab`);
       continue;
     }
-    const problem = await withTab(builtSite, run);
+    const problem = await withSimulatedTab(builtSite, run);
     const failureLabel = mustPass ? 'FAILED ' : 'WARNING';
     terminal.print(`${problem === undefined ? 'ok     ' : failureLabel} ${title}`);
     for (const line of problem?.trimEnd().split('\n') ?? []) terminal.print(`        ${line}`);

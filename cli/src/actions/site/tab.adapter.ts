@@ -39,7 +39,7 @@ parentPort.on('message', (data) => onmessage({ data }));`;
  * Runs the generated site's in-browser cluster in a Node.js worker thread, so that labs can be tested without
  * a browser. The cluster's shell is simulated, so commands reach no files and no network.
  */
-export async function withTab<T>(
+export async function withSimulatedTab<T>(
   { site, assets }: BuiltSite,
   work: (runCommand: RunInShell) => Promise<T>,
 ): Promise<T> {

@@ -6,7 +6,7 @@ import { type Disk, readUserFile } from '@kubelab/world';
 import { type CustomFolders, readSiteFiles } from '../../features/site/site-files.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { copyOwnership } from '../../host/owner.adapter.js';
-import { uninterrupted } from '../../host/signals.adapter.js';
+import { deferSignals } from '../../host/signals.adapter.js';
 import { testCustomMaterial } from './play.js';
 
 const workerFolder = 'tab/dist/worker';
@@ -52,7 +52,7 @@ export async function writeSite(host: SiteHost, folder: string, options: SiteOpt
   for (const [name, bytes] of bundleFiles) assets.set(name.replace(/\.\w+$/, `-${build}$&`), bytes);
   assets.set(material, JSON.stringify(files.filter(isLabOrExercise)));
   if (options.play !== false) await testCustomMaterial(host, options, { site, assets });
-  await uninterrupted(() => writeSiteFiles(host, folder, { build, assets, onlyOwn: options.onlyOwn }));
+  await deferSignals(() => writeSiteFiles(host, folder, { build, assets, onlyOwn: options.onlyOwn }));
 }
 
 /**
@@ -78,9 +78,9 @@ async function writeSiteFiles(host: SiteHost, folder: string, { build, assets, o
   for (const name of await disk.list(join(dashboardFolder, 'assets')))
     if (!/\.(br|gz)$/.test(name))
       assets.set(name, await disk.readFile(join(dashboardFolder, 'assets', name)));
-  const written = await missingFolders(disk, join(folder, 'assets'));
+  const writtenPaths = await missingFolders(disk, join(folder, 'assets'));
   const writeSiteFile = (name: string, data: string | Uint8Array) => {
-    written.push(join(folder, name));
+    writtenPaths.push(join(folder, name));
     // The files are world-readable, because a file server often runs as another user.
     return disk.writeFileAtomic(join(folder, name), data, { mode: 0o644 });
   };
@@ -107,7 +107,7 @@ async function writeSiteFiles(host: SiteHost, folder: string, { build, assets, o
   await writeSiteFile(licensesFile, licenses.join('\n'));
   await writeSiteFile('LICENSE.txt', await disk.readFile(join(host.root, 'LICENSE')));
   // In docker compose this process is root, so it gives the files to the owner of the working directory.
-  if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined) await copyOwnership('.', written);
+  if (host.env.KUBELAB_SHARED_DIRECTORY !== undefined) await copyOwnership('.', writtenPaths);
   host.terminal.print(
     `Wrote the site to ${folder} (build ${build}). You can host it on any static web server.`,
   );

@@ -34,13 +34,13 @@ export async function runTest(
 ): Promise<number> {
   const sharesTerminal = [0, 1, 2].some((descriptor) => isatty(descriptor));
   let receivedSignal: NodeJS.Signals | undefined;
-  let tree: ProcessTree | undefined;
+  let processTree: ProcessTree | undefined;
   const interruption = new Promise<void>((onInterrupt) => {
     for (const signal of terminationSignals)
       process.on(signal, () => {
         receivedSignal = signal;
         // A command that shares the terminal has already received keyboard signals such as Ctrl-C.
-        if (!(sharesTerminal && keyboardSignals.includes(signal))) tree?.signal(signal);
+        if (!(sharesTerminal && keyboardSignals.includes(signal))) processTree?.signal(signal);
         onInterrupt();
       });
   });
@@ -55,9 +55,9 @@ export async function runTest(
     // Drops these variables. If kubelab runs in a pod, many clients would prefer them to KUBECONFIG.
     const { KUBERNETES_SERVICE_HOST: _host, KUBERNETES_SERVICE_PORT: _port, ...inheritedEnv } = host.env;
     const env = { ...inheritedEnv, KUBECONFIG: cluster.kubeconfig.path };
-    tree = await startProcessTree({ command, env, sharesTerminal });
-    const exitCode = await tree.exited;
-    await tree.end(leftoverGraceMs);
+    processTree = await startProcessTree({ command, env, sharesTerminal });
+    const exitCode = await processTree.exited;
+    await processTree.end(leftoverGraceMs);
     if (exitCode !== 0 && flags.keep && receivedSignal === undefined) {
       await printAccess(host, cluster, exitCode);
       await interruption;

@@ -35,7 +35,7 @@ export function formatTraffic(terminal: Terminal, { timeMs, traffic }: TrafficRe
  */
 export function formatConnection(terminal: Terminal, { timeMs, connection }: ConnectionRecord): string {
   const { id, service, questions: dnsQueries, sentBytes, receivedBytes, durationMs } = connection;
-  const { protocol, status, skipped, attempts } = lastHop(connection);
+  const { protocol, status, skipped: unrecordedCount, attempts } = lastHop(connection);
   const resolvedQuery = dnsQueries.findLast(({ answer }) => answer === 'NOERROR');
   const policy = attempts.find(({ result }) => result === 'connected')?.policy;
   const result = resultOf(connection);
@@ -43,7 +43,7 @@ export function formatConnection(terminal: Terminal, { timeMs, connection }: Con
     explainConnection(connection),
     resolvedQuery && `${resolvedQuery.server} resolved ${resolvedQuery.name}`,
     policy?.endsWith('allows it') && policy,
-    skipped > 0 && `${skipped} earlier connections were not recorded`,
+    unrecordedCount > 0 && `${unrecordedCount} earlier connections were not recorded`,
   ].filter(Boolean);
   const duration = durationMs < 1_000 ? `${durationMs} ms` : `${(durationMs / 1_000).toFixed(1)} s`;
   return [

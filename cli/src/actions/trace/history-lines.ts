@@ -11,7 +11,7 @@ export function formatObjectHistory(
   nowMs: number,
 ): string[] {
   const authorOf = ({ managers }: ObjectRevision) => managers.join(', ') || '?';
-  const width = Math.max(0, ...revisions.map((revision) => authorOf(revision).length));
+  const authorWidth = Math.max(0, ...revisions.map((revision) => authorOf(revision).length));
   const dim = (text: string) => styled(terminal, 'dim', text);
   const dayOf = (timeMs: number) => new Date(timeMs).toISOString().slice(0, 10);
   const lines: string[] = [];
@@ -23,7 +23,7 @@ export function formatObjectHistory(
       lines.push(dim(currentDay));
     }
     if (revision.followsGap) lines.push(`${indent}(writes are missing here: no apiserver has reported them)`);
-    const author = styled(terminal, 'bold', authorOf(revision).padEnd(width));
+    const author = styled(terminal, 'bold', authorOf(revision).padEnd(authorWidth));
     const prefix = `${String(revision.revision).padStart(7)}  ${dim(formatTime(timeMs).padEnd(12))}`;
     lines.push(`${prefix}  ${author}  ${summaryOf(revision, index === 0)}`);
     const reason = directCause ?? (user === undefined ? undefined : `by ${user}`);

@@ -11,7 +11,7 @@ import { BodyPrinter, formatRecord } from './message-lines.js';
 /**
  * How long records are buffered, so that records from different components can be printed in timestamp order.
  */
-export const settleMs = 150;
+export const reorderWindowMs = 150;
 /**
  * With `--bodies`, a request is buffered this long so that it can be printed with its response. If the
  * response arrives later, the request is printed again.
@@ -111,11 +111,11 @@ export class TraceMerger {
       );
       if (this.#pendingRecords.length === this.#filter.limit) this.shownSinceMs = this.#pendingRecords[0]?.timeMs ?? 0;
     }
-    const settled = flushesAll
+    const cutoffMs = flushesAll
       ? Number.POSITIVE_INFINITY
-      : this.#host.world.clock.nowMs() - (this.#filter.bodies ? responseWaitMs : settleMs);
-    const dueRecords = sortByTime(this.#pendingRecords.filter((record) => record.timeMs <= settled));
-    this.#pendingRecords = this.#pendingRecords.filter((record) => record.timeMs > settled);
+      : this.#host.world.clock.nowMs() - (this.#filter.bodies ? responseWaitMs : reorderWindowMs);
+    const dueRecords = sortByTime(this.#pendingRecords.filter((record) => record.timeMs <= cutoffMs));
+    this.#pendingRecords = this.#pendingRecords.filter((record) => record.timeMs > cutoffMs);
     const visibleRecords = dueRecords.filter((record) => this.#isVisible(record));
     this.#hasHiddenMatch ||= visibleRecords.length < dueRecords.length;
     for (const record of visibleRecords) {

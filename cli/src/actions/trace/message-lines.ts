@@ -71,7 +71,7 @@ export class BodyPrinter {
 
 function formatMessageDetails(terminal: Terminal, message: OpenedMessage): string[] {
   const { purpose, answer, expectsAnswer, writes } = message;
-  const section = (title: string, lines: readonly string[]) => [
+  const formatSection = (title: string, lines: readonly string[]) => [
     `  ${styled(terminal, 'bold', title)}`,
     ...lines.map((line) => `    ${line}`),
   ];
@@ -79,13 +79,13 @@ function formatMessageDetails(terminal: Terminal, message: OpenedMessage): strin
   return [
     formatRecord(terminal, message),
     `  ${styled(terminal, 'dim', purpose)}`,
-    ...section('Content', contentOf(message)),
+    ...formatSection('Content', contentOf(message)),
     ...(answer === undefined
       ? []
-      : section(`Response after ${Math.round(answer.afterMs) || 'less than 1'} ms`, contentOf(answer))),
-    ...(answer === undefined && expectsAnswer ? section('No response yet', []) : []),
+      : formatSection(`Response after ${Math.round(answer.afterMs) || 'less than 1'} ms`, contentOf(answer))),
+    ...(answer === undefined && expectsAnswer ? formatSection('No response yet', []) : []),
     ...writes.flatMap(({ object, revision, changes }) =>
-      section(`Changes to ${object}, revision ${revision}`, changes.flatMap(formatBodyLines)),
+      formatSection(`Changes to ${object}, revision ${revision}`, changes.flatMap(formatBodyLines)),
     ),
     '',
   ];

@@ -7,7 +7,7 @@ import {
   type ApplyContext,
   applyTarget,
   type Target,
-  targetOf,
+  resolveTarget,
   waitUntilServing,
 } from '../../features/trace/apply-objects.js';
 import { type CollectedSpans, collectSpans } from '../../features/trace/collect-spans.js';
@@ -44,7 +44,7 @@ export async function traceApply(
 ): Promise<number> {
   const cluster = await clusterOf(host, dataDirectory);
   const objects = await readManifestFile(host, options.file);
-  const context = host.wireContext('kubelab-trace');
+  const context = host.createWireContext('kubelab-trace');
   const { tracer } = context.telemetry;
   const transport = connectApi(context, cluster);
   const root = rootTraceparent(host.world.random, 1);
@@ -62,7 +62,7 @@ export async function traceApply(
   try {
     const targets: Target[] = [];
     for (const object of objects) {
-      const target = await targetOf(applyContext.client, object, options.namespace);
+      const target = await resolveTarget(applyContext.client, object, options.namespace);
       await applyTarget(applyContext, target);
       targets.push(target);
     }
@@ -81,8 +81,8 @@ export async function traceApply(
 }
 
 function printTrace(host: CommandHost, collectedSpans: CollectedSpans, { output, all: showsAllSpans }: TraceApplyOptions): void {
-  if (output === 'json' && collectedSpans.silent.length > 0)
-    host.terminal.progress(`the trace may be incomplete: no response from ${collectedSpans.silent.join(', ')}`);
+  if (output === 'json' && collectedSpans.unresponsiveNames.length > 0)
+    host.terminal.progress(`the trace may be incomplete: no response from ${collectedSpans.unresponsiveNames.join(', ')}`);
   if (output === 'json') host.terminal.print(JSON.stringify(collectedSpans.spans, null, 2));
   else for (const line of formatTrace(host.terminal, collectedSpans, showsAllSpans)) host.terminal.print(line);
 }

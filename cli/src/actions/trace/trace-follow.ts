@@ -7,7 +7,7 @@ import { hidesRoutine, type TraceFilter } from '../../features/trace/message-fil
 import { parseMessageRecords } from '../../features/trace/message-records.js';
 import { routineDescription } from '../../features/trace/routine-messages.js';
 import type { CommandHost } from '../../host/command-host.js';
-import { settleMs, type TraceMerger } from './merger.js';
+import { reorderWindowMs, type TraceMerger } from './merger.js';
 
 /**
  * While no message matches the filter, a hint that lists the observed message kinds is refreshed at this
@@ -25,22 +25,22 @@ interface FollowOptions {
   readonly knownCluster: KnownCluster;
   readonly filter: TraceFilter;
   readonly merger: TraceMerger;
-  readonly stop: AbortController;
+  readonly abortController: AbortController;
 }
 
 /**
- * Implements `kubelab trace --follow`: prints new messages between components until `stop` aborts, or the
+ * Implements `kubelab trace --follow`: prints new messages between components until `abortController` aborts, or the
  * cluster stops.
  */
 export async function followMessages(
   host: CommandHost,
-  { context, knownCluster, filter, merger, stop }: FollowOptions,
+  { context, knownCluster, filter, merger, abortController }: FollowOptions,
 ): Promise<void> {
   const { clock, timers } = host.world;
   const { terminal } = host;
   // Lifts the listener limit, because the streams of all components share this signal.
-  setMaxListeners(0, stop.signal);
-  host.onInterrupt(async () => stop.abort());
+  setMaxListeners(0, abortController.signal);
+  host.onInterrupt(async () => abortController.abort());
   if (hidesRoutine(filter)) terminal.progress(`${routineDescription} are hidden; --all shows them`);
   const targets = components(knownCluster.cluster).map(({ name, listen }) => ({
     name,
@@ -52,10 +52,10 @@ export async function followMessages(
     method: 'debug.messages',
     contentsOf: filter.bodies ? componentNames : undefined,
     sinceMs: clock.nowMs(),
-    signal: stop.signal,
+    signal: abortController.signal,
   };
   const readers = targets.map(({ name, client }) => {
-    const take = (head: unknown) => {
+    const onBatch = (head: unknown) => {
       const batch = parseMessageRecords(head);
       // With --bodies, skips messages without content. They were sent before the stream opened and enabled
       // content capture.
@@ -63,7 +63,7 @@ export async function followMessages(
         if (!filter.bodies || 'content' in record) merger.add(record);
       return Math.max(0, ...batch.map(({ timeMs }) => timeMs));
     };
-    return readFeed(timers, client, { take, ...feedOptions });
+    return readFeed(timers, client, { onBatch, ...feedOptions });
   });
   const checkConnections = createConnectionMonitor(targets, {
     lost: (name) => {
@@ -73,18 +73,18 @@ export async function followMessages(
     back: (name) => terminal.progress(`${name} is responding again`),
   });
   let connectedAtMs = clock.monotonicMs();
-  const tick = timers.setInterval(() => {
+  const flushTimer = timers.setInterval(() => {
     checkConnections();
     merger.flush(false);
     if (targets.some(({ client }) => client.connected)) connectedAtMs = clock.monotonicMs();
-    if (stop.signal.aborted || clock.monotonicMs() - connectedAtMs < clusterStoppedAfterMs) return;
+    if (abortController.signal.aborted || clock.monotonicMs() - connectedAtMs < clusterStoppedAfterMs) return;
     terminal.progress('no component is responding: the cluster has stopped');
-    stop.abort();
-  }, settleMs / 2);
+    abortController.abort();
+  }, reorderWindowMs / 2);
   const hintTimer = timers.setInterval(() => merger.explainNoOutput(), noMatchHintMs);
   await Promise.all(readers);
   hintTimer.cancel();
-  tick.cancel();
+  flushTimer.cancel();
   merger.flush(true);
   await Promise.all(targets.map(({ client }) => client.close()));
 }

@@ -30,13 +30,13 @@ export async function traceObject(
   const { terminal } = host;
   parseObjectName(options.object);
   const cluster = await clusterOf(host, dataDirectory);
-  const withCommands = (line: string) => adaptQuotedCommands(host, dataDirectory, line);
+  const adaptCommands = (line: string) => adaptQuotedCommands(host, dataDirectory, line);
   // `before` and `after` are notices about revisions that are missing at either end of the history.
   const { location, states, before, after, spans } = await withHistory(host, dataDirectory, (history) =>
     readTimeline({ host, cluster, options, history }),
   ).catch(async (error: unknown) => {
     if (!(error instanceof NoHistoryError) || !(await isClusterListening(host.world, cluster))) throw error;
-    terminal.progress(withCommands(error.message));
+    terminal.progress(adaptCommands(error.message));
     terminal.progress(
       'Without history-0, only the last few minutes of revisions are available, some without a timestamp.',
     );
@@ -55,10 +55,10 @@ export async function traceObject(
     ...formatObjectHistory(terminal, revisions, host.world.clock.nowMs()),
     ...(after === undefined ? [] : [`(${after})`]),
     '',
-    ...explainLatestRevision(terminal, states, spans).map(withCommands),
+    ...explainLatestRevision(terminal, states, spans).map(adaptCommands),
     ...(options.all ? traces : []).flatMap((spans) => [
       '',
-      ...formatSpanTree(terminal, { spans, silent: [] }, true),
+      ...formatSpanTree(terminal, { spans, unresponsiveNames: [] }, true),
     ]),
   ];
   for (const line of lines) terminal.print(line);
@@ -71,16 +71,16 @@ export function explainLatestRevision(
   states: readonly StoredState[],
   spans: readonly SpanRecord[],
 ): string[] {
-  const traced = states.findLast((state) => writeSpanOf(state, spans) !== undefined);
-  const writeSpan = traced && writeSpanOf(traced, spans);
+  const lastTracedState = states.findLast((state) => writeSpanOf(state, spans) !== undefined);
+  const writeSpan = lastTracedState && writeSpanOf(lastTracedState, spans);
   const { revision, trace } = states.at(-1) ?? { revision: 0, trace: undefined };
   const untracedNote = isSampled(trace)
     ? `The spans of revision ${revision} are missing, or have not arrived yet.`
     : 'Later revisions were not traced.';
-  if (traced !== undefined && writeSpan !== undefined)
+  if (lastTracedState !== undefined && writeSpan !== undefined)
     return [
-      ...formatCausalPath(terminal, `What led to revision ${traced.revision}`, causalPathTo(spans, writeSpan)),
-      ...(traced.revision === revision ? [] : [untracedNote]),
+      ...formatCausalPath(terminal, `What led to revision ${lastTracedState.revision}`, causalPathTo(spans, writeSpan)),
+      ...(lastTracedState.revision === revision ? [] : [untracedNote]),
       styled(terminal, 'dim', '--all prints everything that followed from the same causes'),
     ];
   if (isSampled(trace)) return [`The trace of revision ${revision} is no longer stored.`];

@@ -27,26 +27,26 @@ export async function traceRecord(
   const { world, terminal } = host;
   const { cluster, tls } = await requireCluster(world, dataDirectory);
   await requireRunning(world, { cluster, tls });
-  const context = host.wireContext('kubelab-trace');
+  const context = host.createWireContext('kubelab-trace');
   const specs = components(cluster);
   const file = await createRecordingFile(world.disk, options.path);
   const startedAtMs = world.clock.nowMs();
   const componentList = specs.map(({ name, kind }) => ({ name, kind }));
   const header = { startedAtMs, source: 'cluster' as const, components: componentList };
   const writer = new RecordingWriter(header, (text) => file.write(text));
-  const stop = new AbortController();
-  setMaxListeners(0, stop.signal);
-  host.onInterrupt(async () => stop.abort());
+  const stopController = new AbortController();
+  setMaxListeners(0, stopController.signal);
+  host.onInterrupt(async () => stopController.abort());
   const clients = new Map(
     specs.map((spec) => [spec.name, dialWire(context, { addresses: [spec.listen], tls, to: spec.name })]),
   );
   const supervisor = connectSupervisor(context, cluster, tls);
-  const recorder = new Recorder({ host, specs, clients, supervisor, startedAtMs, writer, stop });
+  const recorder = new Recorder({ host, specs, clients, supervisor, startedAtMs, writer, stopController });
   terminal.progress(`recording to ${options.path}; ${stopHint(options)}`);
-  if (options.durationMs !== undefined) world.timers.setTimeout(() => stop.abort(), options.durationMs);
+  if (options.durationMs !== undefined) world.timers.setTimeout(() => stopController.abort(), options.durationMs);
   let elapsedSeconds = 0;
   try {
-    await Promise.all([...recorder.startReaders(), flushPeriodically(host, recorder, file, stop.signal)]);
+    await Promise.all([...recorder.startReaders(), flushPeriodically(host, recorder, file, stopController.signal)]);
     elapsedSeconds = (world.clock.nowMs() - startedAtMs) / 1_000;
     for (const entry of await incidentsSince(host, dataDirectory, startedAtMs)) recorder.add(entry);
     recorder.flush(true);

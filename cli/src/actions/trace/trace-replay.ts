@@ -25,8 +25,8 @@ export interface ReplayOptions extends Omit<TraceFilter, 'follow'> {
  */
 export async function traceReplay(host: CommandHost, options: ReplayOptions): Promise<number> {
   const { header, entries, truncated } = await readRecordingFile(host.world.disk, options.path);
-  const stop = new AbortController();
-  host.onInterrupt(async () => stop.abort());
+  const abortController = new AbortController();
+  host.onInterrupt(async () => abortController.abort());
   const routineFilter = new RoutineMessages();
   for (const entry of entries) if ('message' in entry) routineFilter.observe(entry.message);
   const formatter = new EntryFormatter(host.terminal, header.startedAtMs, { ...options, routineFilter });
@@ -38,8 +38,8 @@ export async function traceReplay(host: CommandHost, options: ReplayOptions): Pr
     if (lines.length === 0) continue;
     const dueAtMs = replayStartMs + (entry.t - (firstEntry?.t ?? 0)) / options.speed;
     const waitMs = dueAtMs - clock.monotonicMs();
-    if (waitMs > batchWindowMs) await sleepUnlessAborted(timers, waitMs, stop.signal);
-    if (stop.signal.aborted) return 0;
+    if (waitMs > batchWindowMs) await sleepUnlessAborted(timers, waitMs, abortController.signal);
+    if (abortController.signal.aborted) return 0;
     for (const line of lines) host.terminal.print(line);
     if (formatter.isLimitReached) return 0;
   }
@@ -111,8 +111,8 @@ class EntryFormatter {
     return [text];
   }
 
-  #formatChange(t: number, text: string): string {
-    const time = new Date(this.#startedAtMs + t).toISOString().slice(11, 23);
+  #formatChange(offsetMs: number, text: string): string {
+    const time = new Date(this.#startedAtMs + offsetMs).toISOString().slice(11, 23);
     return `${styled(this.#terminal, 'dim', time)}  ${styled(this.#terminal, 'yellow', `-- ${text}`)}`;
   }
 }

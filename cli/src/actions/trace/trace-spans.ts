@@ -15,19 +15,19 @@ const linesMax = 2_000;
 class TraceCondenser {
   #lastNote = '';
 
-  shorten(nodes: readonly TraceNode[]): TraceNode[] {
+  condense(nodes: readonly TraceNode[]): TraceNode[] {
     return nodes.flatMap(({ span, children }) => {
       if (/^(raft|admission) |^(POST|PATCH) events$/.test(span.name)) return [];
       const noteBefore = this.#lastNote;
-      const short = this.#withRaft(span, children);
-      const condensedChildren = this.shorten(children);
-      if (condensedChildren.length > 0 || !/^(watch|reconcile) /.test(span.name)) return [{ span: short, children: condensedChildren }];
+      const annotatedSpan = this.#withRaftNote(span, children);
+      const condensedChildren = this.condense(children);
+      if (condensedChildren.length > 0 || !/^(watch|reconcile) /.test(span.name)) return [{ span: annotatedSpan, children: condensedChildren }];
       this.#lastNote = noteBefore;
       return [];
     });
   }
 
-  #withRaft(span: SpanRecord, children: readonly TraceNode[]): SpanRecord {
+  #withRaftNote(span: SpanRecord, children: readonly TraceNode[]): SpanRecord {
     const raftSpans = children.map((child) => child.span).filter(({ name }) => name.startsWith('raft '));
     const leader = raftSpans.find(({ attributes }) => attributes['raft.role'] === 'leader')?.instance;
     if (leader === undefined) return span;
@@ -43,14 +43,14 @@ class TraceCondenser {
  * Formats a trace's spans as a tree for `kubelab trace`, with each span's start, duration, component and
  * name.
  */
-export function formatSpanTree(terminal: Terminal, { spans, silent }: CollectedSpans, showsAll: boolean): string[] {
+export function formatSpanTree(terminal: Terminal, { spans, unresponsiveNames }: CollectedSpans, showsAll: boolean): string[] {
   const tree = buildTraceTree(spans);
-  const short = new TraceCondenser();
-  const selectVisible = (nodes: readonly TraceNode[]) => (showsAll ? nodes : short.shorten(nodes));
+  const condenser = new TraceCondenser();
+  const selectVisible = (nodes: readonly TraceNode[]) => (showsAll ? nodes : condenser.condense(nodes));
   const roots = selectVisible(tree.roots);
   // A user's request has a parent span in the client, which does not report its spans.
   // Such requests are therefore shown as roots instead of orphans.
-  const [userRequests, orphans] = splitBy(selectVisible(tree.orphans), ({ span }) => isUserRequest(span));
+  const [userRequests, orphans] = partition(selectVisible(tree.orphans), ({ span }) => isUserRequest(span));
   const startMs = Math.min(...spans.map((span) => span.startMs));
   const width = Math.max(8, ...spans.map(({ instance }) => instance.length));
   const lines: string[] = [];
@@ -66,15 +66,15 @@ export function formatSpanTree(terminal: Terminal, { spans, silent }: CollectedS
     lines.push('', 'The cause of these steps is unknown, because a component was killed afterwards:');
   for (const orphan of orphans) visit(orphan, '', '', '');
   const instances = new Set(spans.map(({ instance }) => instance));
-  const tookMs = Math.max(...spans.map((span) => span.endMs)) - startMs;
+  const durationMs = Math.max(...spans.map((span) => span.endMs)) - startMs;
   const outputLines = lines.slice(0, linesMax);
   const allHint = showsAll ? '' : ' (--all prints every span)';
   if (lines.length > linesMax) outputLines.push(`... ${lines.length - linesMax} more; use -o json for all`);
   outputLines.push(
     '',
-    `${spans.length} spans of ${instances.size} components in ${tookMs.toFixed(1)} ms${allHint}`,
+    `${spans.length} spans of ${instances.size} components in ${durationMs.toFixed(1)} ms${allHint}`,
   );
-  if (silent.length > 0) outputLines.push(`no response from ${silent.join(', ')}`);
+  if (unresponsiveNames.length > 0) outputLines.push(`no response from ${unresponsiveNames.join(', ')}`);
   return outputLines;
 }
 
@@ -82,7 +82,7 @@ function isUserRequest({ kind, attributes }: SpanRecord): boolean {
   return kind === 'server' && !String(attributes['enduser.id'] ?? 'system:').startsWith('system:');
 }
 
-function splitBy<T>(items: readonly T[], predicate: (item: T) => boolean): readonly [T[], T[]] {
+function partition<T>(items: readonly T[], predicate: (item: T) => boolean): readonly [T[], T[]] {
   return [items.filter(predicate), items.filter((item) => !predicate(item))];
 }
 
@@ -97,14 +97,14 @@ function formatSpan(
   }: { readonly startMs: number; readonly width: number; readonly treePrefix: string; readonly showsAll: boolean },
 ): string {
   const offsetText = `${(span.startMs - startMs).toFixed(1)}`.padStart(8);
-  const took = `${(span.endMs - span.startMs).toFixed(1)}`.padStart(8);
+  const durationText = `${(span.endMs - span.startMs).toFixed(1)}`.padStart(8);
   const subject = showsAll ? fullSubject(span) : spanSubject(span);
   const extraCausesText =
     span.links.length === 0
       ? ''
       : ` (and ${span.links.length} more ${span.links.length === 1 ? 'cause' : 'causes'})`;
   const error = errorText(terminal, span.error, showsAll);
-  const times = styled(terminal, 'dim', `${offsetText} +${took} ms`);
+  const times = styled(terminal, 'dim', `${offsetText} +${durationText} ms`);
   const name = styled(terminal, 'bold', span.name);
   return `${times}  ${formatComponentName(terminal, span.instance, width)}  ${treePrefix}${name} ${styled(terminal, 'dim', subject)}${extraCausesText}${error}`.trimEnd();
 }

@@ -30,24 +30,24 @@ export async function trace(
   for (const name of [flags.from, flags.to]) requireKnownComponent(name, specs);
   const follow = flags.follow || flags.bodies === true;
   if (follow || object !== undefined) await requireRunning(host.world, knownCluster);
-  const context = host.wireContext('kubelab-trace');
+  const context = host.createWireContext('kubelab-trace');
   const targetObject =
     object === undefined ? undefined : await resolveNamedObject(context, knownCluster, { text: object, namespace });
   const filter: TraceFilter = { ...flags, about: targetObject, follow };
-  const stop = new AbortController();
-  const { signal } = stop;
-  const merger = new TraceMerger(host, filter, () => stop.abort());
+  const abortController = new AbortController();
+  const { signal } = abortController;
+  const merger = new TraceMerger(host, filter, () => abortController.abort());
   const warn = (text: string) => host.terminal.progress(text);
   await withQueries(context, knownCluster, async (queries) => {
     const pod = targetObject?.kind.kind === 'Pod' && !filter.bodies ? `${targetObject.namespace}/${targetObject.name}` : undefined;
-    const take = merger.add.bind(merger);
-    const traffic =
-      pod && readPodTraffic({ context, knownCluster, queries, pod, follow: follow, signal, take, warn });
+    const onRecord = merger.add.bind(merger);
+    const trafficReader =
+      pod && readPodTraffic({ context, knownCluster, queries, pod, follow: follow, signal, onRecord, warn });
     if (follow) {
-      await Promise.all([followMessages(host, { context, knownCluster, filter, merger, stop }), traffic]);
+      await Promise.all([followMessages(host, { context, knownCluster, filter, merger, abortController }), trafficReader]);
       return;
     }
-    const [storedMessages] = await Promise.all([readPastMessages(queries, specs, filter), traffic]);
+    const [storedMessages] = await Promise.all([readPastMessages(queries, specs, filter), trafficReader]);
     if (storedMessages.logs.size === 0) await requireRunning(host.world, knownCluster);
     for (const record of storedMessages.records) merger.add(record);
     merger.flush(true);

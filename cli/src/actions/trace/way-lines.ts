@@ -10,7 +10,7 @@ export function formatCausalPath(terminal: Terminal, title: string, path: readon
   const [firstStep] = path;
   if (firstStep === undefined) return [];
   const totalMs = path.reduce((sum, { tookMs }) => sum + tookMs, 0);
-  const width = Math.max(...path.map(({ span }) => span.instance.length));
+  const nameWidth = Math.max(...path.map(({ span }) => span.instance.length));
   const longestMs = Math.max(...path.map(({ tookMs }) => tookMs), 1);
   const lines = path.map(({ span, tookMs }) => {
     const offsetText = (span.startMs - firstStep.span.startMs).toFixed(1).padStart(9);
@@ -18,7 +18,7 @@ export function formatCausalPath(terminal: Terminal, title: string, path: readon
     const times = `${styled(terminal, 'dim', offsetText)} ${tookMs.toFixed(1).padStart(8)} ms`;
     const name = styled(terminal, 'bold', span.name);
     const subject = styled(terminal, 'dim', spanSubject(span));
-    return `${times}  ${bar}  ${formatComponentName(terminal, span.instance, width)}  ${name} ${subject}`.trimEnd();
+    return `${times}  ${bar}  ${formatComponentName(terminal, span.instance, nameWidth)}  ${name} ${subject}`.trimEnd();
   });
   const heading = `${title}: ${totalMs.toFixed(0)} ms in ${path.length} steps`;
   return [styled(terminal, 'bold', heading), '', ...lines, '', `Time spent: ${formatTimeShares(path, totalMs)}`];

@@ -37,7 +37,7 @@ export async function whyConnection(
 const endpointsShownMax = 10;
 
 export function formatConnectionReport(terminal: Terminal, report: ConnectionReport): string[] {
-  const { from, to, open, problem, answers: destinations, unfiltered, lastKnown } = report;
+  const { from, to, open, problem, answers: destinations, unfiltered: unfilteredNodes, lastKnown } = report;
   const isPartlyOpen = open && destinations.some((result) => !result.open);
   const [style, verbPhrase] = open
     ? isPartlyOpen
@@ -52,7 +52,7 @@ export function formatConnectionReport(terminal: Terminal, report: ConnectionRep
   if (problem !== undefined) lines.push(`  ${printable(problem)}`);
   for (const result of destinations.slice(0, endpointsShownMax)) lines.push(...formatDestination(terminal, from, result));
   if (destinations.length > endpointsShownMax) lines.push(`  and ${destinations.length - endpointsShownMax} more endpoints`);
-  for (const node of unfiltered)
+  for (const node of unfilteredNodes)
     lines.push(
       `  ${node} does not filter packets between pods, so this works here, but not where policies are enforced`,
     );

@@ -13,7 +13,7 @@ import { type Diagnosis, isSameChange } from '../../features/why/diagnose-object
 import { formatAgo, historyNotes } from '../../features/why/notes.js';
 import type { LastKnown } from '../../features/why/object-source.js';
 
-const styles = {
+const stateStyles = {
   works: 'green',
   waiting: 'yellow',
   off: 'yellow',
@@ -33,7 +33,7 @@ export function formatDiagnosis(terminal: Terminal, diagnosis: Diagnosis): strin
       detailLines.unshift(
         `  failed connections: at least ${failures.count}, most recently at ${formatTime(failures.toMs)}`,
       );
-    return [...(index > 0 ? [''] : []), styled(terminal, styles[finding.state], symptom), ...detailLines];
+    return [...(index > 0 ? [''] : []), styled(terminal, stateStyles[finding.state], symptom), ...detailLines];
   });
   const isLastChangeIrrelevant = findings.some(({ isFault }) => isFault) || (!works && lastChange?.type === 'created');
   for (const change of configurationChanges)

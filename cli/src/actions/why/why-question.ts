@@ -76,7 +76,7 @@ async function explainObject(
 ): Promise<number> {
   const { object, namespace, to, output } = query;
   const { evidence } = session;
-  const target = await targetOf(evidence, query);
+  const target = await resolveTarget(evidence, query);
   const [name = '', podNamespace] = object.split('/').reverse();
   const source: Target = target ?? { kind: 'Pod', namespace: podNamespace ?? namespace, name };
   const isImplicit = query.isNamespaceImplicit && (target !== undefined || podNamespace === undefined);
@@ -119,24 +119,24 @@ async function printConnection(
 ): Promise<number> {
   if (source.kind !== 'Pod' && source.kind !== 'Ingress')
     throw new UsageError('--to needs a pod or an Ingress as the source of the connection', 2);
-  const to = options.to === undefined ? undefined : parseTarget(options.to);
+  const destination = options.to === undefined ? undefined : parseTarget(options.to);
   const namespace = options.toNamespace ?? source.namespace;
   const report = await whyConnection(
     evidence,
     options,
-    to?.kind === 'service' ? `${namespace}/${to.name}` : undefined,
+    destination?.kind === 'service' ? `${namespace}/${destination.name}` : undefined,
   );
   const lines =
     options.output === 'json' ? [JSON.stringify(report, null, 2)] : formatConnectionReport(terminal, report);
-  if (options.output === 'text' && to?.kind !== 'address') {
-    const subject: Target = to
-      ? { kind: to.kind === 'pod' ? 'Pod' : 'Service', namespace, name: to.name }
+  if (options.output === 'text' && destination?.kind !== 'address') {
+    const subject: Target = destination
+      ? { kind: destination.kind === 'pod' ? 'Pod' : 'Service', namespace, name: destination.name }
       : source;
     const service = subject.kind === 'Service' ? await get(evidence, 'Service', subject) : undefined;
     const diagnosis = await diagnoseObject(
       evidence,
       subject,
-      to && findServicePort(service?.spec?.ports ?? [], to),
+      destination && findServicePort(service?.spec?.ports ?? [], destination),
     );
     const notes = diagnosis.notes.filter((note) => !report.notes?.includes(note));
     if (!diagnosis.works || diagnosis.configurationChanges.length > 0)
@@ -147,7 +147,7 @@ async function printConnection(
 }
 
 /** Reads KIND/NAME. Returns undefined for a pod given as NAME or NAMESPACE/NAME. */
-async function targetOf(
+async function resolveTarget(
   evidence: Evidence,
   { object, namespace }: { readonly object: string; readonly namespace: string },
 ): Promise<Target | undefined> {

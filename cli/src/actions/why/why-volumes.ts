@@ -15,7 +15,7 @@ import { type Client, isNotFound, splitKey } from '@kubelab/client';
 import { printable } from '@kubelab/telemetry';
 import { columns, UsageError } from '@kubelab/terminal';
 
-const warnings = ['FailedAttachVolume', 'FailedMount', 'ProvisioningFailed'];
+const volumeEventReasons = ['FailedAttachVolume', 'FailedMount', 'ProvisioningFailed'];
 
 /**
  * Formats a table of a pod's PVCs and their latest warning Events, for `kubelab why`. `podKey` is the pod's
@@ -49,14 +49,14 @@ async function describeVolumes(client: Client, podKey: string): Promise<string[]
     chain.claim?.spec?.storageClassName || '-',
     claimState(chain, pod.spec?.nodeName ?? '').text,
   ]);
-  const unbound = chains.flatMap(({ claim, volume }) =>
+  const unboundClaims = chains.flatMap(({ claim, volume }) =>
     claim !== undefined && volume === undefined ? [claim] : [],
   );
-  const pendingObjects = pod.status?.phase === 'Pending' ? [pod, ...unbound] : [];
+  const pendingObjects = pod.status?.phase === 'Pending' ? [pod, ...unboundClaims] : [];
   const warningLines = pendingObjects.flatMap(({ metadata }) =>
     events.items
       .filter(
-        ({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && warnings.includes(reason),
+        ({ involvedObject, reason = '' }) => involvedObject.uid === metadata.uid && volumeEventReasons.includes(reason),
       )
       .sort((a, b) => (a.lastTimestamp ?? '').localeCompare(b.lastTimestamp ?? ''))
       .slice(-1)

@@ -4,8 +4,8 @@ import { columns, styled, type Terminal, UsageError } from '@kubelab/terminal';
 import {
   noDecisionMessage,
   queryRecordedDecision,
-  schedulerDecisions,
-  whatIfDecision,
+  querySchedulerDecisions,
+  queryWhatIfDecision,
 } from '../../features/why/decisions.js';
 import type { WhySession } from '../../features/why/read-evidence.js';
 import { describeBinding, readBindingEvidence } from '../../features/why/why-binder.js';
@@ -28,13 +28,13 @@ export async function explainScheduling(
   options: WhyOptions,
 ): Promise<number> {
   // Volumes are always shown, because they can block a pod both before and after it is scheduled.
-  const volumes = options.output === 'json' ? [] : await explainVolumes(session.client, pod);
+  const volumeReport = options.output === 'json' ? [] : await explainVolumes(session.client, pod);
   try {
     const decisions = await loadDecisions(terminal, session, pod, options);
     printDecisions(terminal, session, decisions, { ...options, isWhatIf: false });
     return decisions[0]?.outcome === 'scheduled' ? 0 : 1;
   } finally {
-    if (volumes.length > 0) for (const line of ['', ...volumes]) terminal.print(line);
+    if (volumeReport.length > 0) for (const line of ['', ...volumeReport]) terminal.print(line);
   }
 }
 
@@ -45,7 +45,7 @@ export async function predictScheduling(
   pod: KubeObject,
   options: WhyOptions,
 ): Promise<number> {
-  const record = await whatIfDecision(terminal, session, pod);
+  const record = await queryWhatIfDecision(terminal, session, pod);
   printDecisions(terminal, session, [record], { ...options, isWhatIf: true });
   return record.outcome === 'scheduled' && session.evidence.lastKnown === undefined ? 0 : 1;
 }
@@ -77,7 +77,7 @@ async function loadDecisions(
   name: string,
   options: WhyOptions,
 ): Promise<DecisionRecord[]> {
-  const { decisions, pod } = await schedulerDecisions(terminal, session, name);
+  const { decisions, pod } = await querySchedulerDecisions(terminal, session, name);
   if (pod !== null && pod.node !== '' && pod.node !== decisions[0]?.node) {
     const storedDecision = await queryRecordedDecision(terminal, session, pod.uid);
     if (storedDecision !== undefined) return options.all ? [storedDecision, ...decisions] : [storedDecision];
@@ -105,9 +105,9 @@ export function formatDecision(
     node === undefined
       ? styled(terminal, 'red', `${pod} ${isWhatIf ? 'would not fit on any node' : 'was not scheduled'}`)
       : styled(terminal, 'green', `${pod} ${isWhatIf ? 'would be' : 'was'} scheduled to ${node}`);
-  const when = isWhatIf ? whatIfTime : `attempt ${attempt}, ${new Date(record.timeMs).toISOString()}`;
+  const timeLabel = isWhatIf ? whatIfTime : `attempt ${attempt}, ${new Date(record.timeMs).toISOString()}`;
   const lines = [
-    `${title} (${when}, profile ${record.profile}, ${record.tookMs.toFixed(2)} ms)`,
+    `${title} (${timeLabel}, profile ${record.profile}, ${record.tookMs.toFixed(2)} ms)`,
     `${feasible} of ${checkedCount} checked nodes were feasible; the cluster has ${nodes}`,
   ];
   if (record.message !== '') lines.push(record.message);

@@ -9,7 +9,7 @@ export const addEnvtestKubectlCommand: AddCommand = (program, host, _getDataDire
     .passThroughOptions()
     .allowUnknownOption()
     .action(async (args: string[]) => {
-      const { suiteKubectl } = await import('../../actions/envtest/kubectl.js');
-      await withExitCode(suiteKubectl(host, args));
+      const { runEnvtestKubectl } = await import('../../actions/envtest/kubectl.js');
+      await withExitCode(runEnvtestKubectl(host, args));
     });
 };

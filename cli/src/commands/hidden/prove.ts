@@ -13,7 +13,7 @@ export const addSelfTestCommand: AddCommand = (program, host, getDataDirectory) 
     .argument('<oci-runtime>', ociRuntimeNames.join(', '), choice(ociRuntimeNames))
     .option('--terminal', 'also run a command with a terminal', false)
     .action(async (ociRuntime: OciRuntimeName, { terminal }: { terminal: boolean }) => {
-      const { selfTestInside } = await import('../../features/machine/self-test.adapter.js');
-      await selfTestInside(host, getDataDirectory(), { ociRuntime, terminal });
+      const { runSelfTestChild } = await import('../../features/machine/self-test.adapter.js');
+      await runSelfTestChild(host, getDataDirectory(), { ociRuntime, terminal });
     });
 };

@@ -2,11 +2,11 @@ import { defaultMembers, defaultNodes, proxyModes, runtimeNames } from '@kubelab
 import { Option } from 'commander';
 import type { ContainerOptions } from '../../features/compose/set-up-files.js';
 import type { AddCommand } from '../../flags/add-command.js';
-import { wholeNumber } from '../../host/option-values.js';
+import { parseWholeNumber } from '../../host/option-values.js';
 
 function collectPortMapping(text: string, mappings: Readonly<Record<string, number>>): Record<string, number> {
   const [defaultPort = '', hostPort = ''] = text.split('=');
-  return { ...mappings, [wholeNumber(defaultPort)]: wholeNumber(hostPort) };
+  return { ...mappings, [parseWholeNumber(defaultPort)]: parseWholeNumber(hostPort) };
 }
 
 /** Registers the internal command that the one-shot `set-up` service of docker-compose.yml runs. */
@@ -15,14 +15,14 @@ export const addSetUpContainersCommand: AddCommand = (program, host, getDataDire
     .command('set-up-containers', { hidden: true })
     .description('write certificates and kubeconfig for docker compose')
     .requiredOption('--net <a.b.c>', 'first three octets of the container network')
-    .requiredOption('--port <port>', 'port of the API endpoint on this machine', wholeNumber)
+    .requiredOption('--port <port>', 'port of the API endpoint on this machine', parseWholeNumber)
     .option('--port-prefix <digit>', 'the first digit of all ports on this machine', '')
     .option('--published <default=port>', 'the number of a port on this machine', collectPortMapping, {})
     .requiredOption('--kubeconfig <file>', 'where to write the kubeconfig')
     .option('--folder <path>', "host path of the kubeconfig's directory")
     .option('--owner-of <file>', 'a file whose owner becomes the owner of the kubeconfig and its folder')
-    .option('--nodes <n>', 'nodes', wholeNumber, defaultNodes)
-    .option('--members <n>', 'number of etcd members', wholeNumber, defaultMembers)
+    .option('--nodes <n>', 'nodes', parseWholeNumber, defaultNodes)
+    .option('--members <n>', 'number of etcd members', parseWholeNumber, defaultMembers)
     .option(
       '--address <ip>',
       'address on which this machine publishes the API and the dashboard',

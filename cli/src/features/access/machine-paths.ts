@@ -21,7 +21,7 @@ export function locationOnHost(
 ): HostLocation {
   if (!runsInContainerNetwork(cluster)) return { path: `${cluster.dataDirectory}/${file}` };
   const withForwardSlashes = (path: string) =>
-    path.replace(/^([a-z]:|\.+)\\.*/is, (windows) => windows.replaceAll('\\', '/'));
+    path.replace(/^([a-z]:|\.+)\\.*/is, (windowsPath) => windowsPath.replaceAll('\\', '/'));
   const path = posix.join(
     clusterPaths(withForwardSlashes(cluster.published?.folder ?? '.kubelab')).compose,
     file,

@@ -44,7 +44,7 @@ function urlsOfService(service: Service, inContainers: boolean): ServiceUrl[] {
     // If only some ports have a NodePort, the others are not meant to be reached from outside.
     if (inContainers && hasNodePorts && port.nodePort === undefined) return [];
     const row = { namespace, name, type, port: `${port.port}/${port.protocol ?? 'TCP'}` };
-    const urls = reachableAddresses(service, port, inContainers).map((address) => `${schemeOf(port)}://${address}`);
+    const urls = reachableAddresses(service, port, inContainers).map((address) => `${guessScheme(port)}://${address}`);
     return urls.length === 0 ? [row] : urls.map((url) => ({ ...row, url }));
   });
 }
@@ -109,7 +109,7 @@ const nonHttpServers = {
  * Matches port names that start with a non-HTTP server's name but belong to an HTTP UI or exporter, such as
  * `mongo-express`, `kafka-ui`.
  */
-const webSuffix =
+const webSuffixPattern =
   /(express|ui|web|https?|admin|console|dashboard|commander|insight|manager|management|exporter|metrics|rest|api|gateway|connect)$/;
 const webPorts = [80, 443, 3000, 8000, 8080, 8081, 8443];
 
@@ -118,7 +118,7 @@ const webPorts = [80, 443, 3000, 8000, 8080, 8081, 8443];
  * `redis-sentinel`, false for `redis-stats` on port 80.
  */
 function isProtocolName(name: string, server: string, port: number): boolean {
-  if (!name.startsWith(server) || webSuffix.test(name)) return false;
+  if (!name.startsWith(server) || webSuffixPattern.test(name)) return false;
   return /^(db|ql|d|s|x)?(-(tcp|tls|port|\d+))?$/.test(name.slice(server.length)) || !webPorts.includes(port);
 }
 
@@ -126,7 +126,7 @@ function isProtocolName(name: string, server: string, port: number): boolean {
  * Returns the URL scheme of a Service port. Without `appProtocol`, guesses from the port's name and numbers.
  * Most Services speak HTTP.
  */
-function schemeOf({ protocol = 'TCP', appProtocol, name = '', port, targetPort }: ServicePort): string {
+function guessScheme({ protocol = 'TCP', appProtocol, name = '', port, targetPort }: ServicePort): string {
   if (protocol !== 'TCP') return protocol.toLowerCase();
   if (appProtocol !== undefined)
     return appProtocol === 'http' || appProtocol === 'https' ? appProtocol : 'tcp';

@@ -21,7 +21,7 @@ export async function withApi(
 ): Promise<void> {
   const knownCluster = await requireCluster(host.world, dataDirectory);
   await requireRunning(host.world, knownCluster);
-  return withApiClient(host.wireContext('kubelab'), knownCluster, async (client) => {
+  return withApiClient(host.createWireContext('kubelab'), knownCluster, async (client) => {
     await work(client, knownCluster.cluster.containers === true);
   }).catch((error: unknown) => {
     if (error instanceof ManifestError)

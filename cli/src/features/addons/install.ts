@@ -11,7 +11,7 @@ import { withWaitNotice } from '../../host/wait-notice.js';
 import { fetchExisting, listAddonPods, pollUntil } from './api.js';
 import { type AddonName, addonLabel, addonNamespace } from './contract.js';
 import { downloadCrd, gatewayCrdNames, selectCrds } from './gateway-api.js';
-import { stateOf } from './state.js';
+import { computeAddonState } from './state.js';
 
 /** Time for controllers to establish a CRD, or to assign a Service's address. */
 export const controllerTimeoutMs = 15_000;
@@ -45,11 +45,11 @@ export function applyObjects(host: CommandHost, client: Client, objects: readonl
     if (!(await pollUntil(host, controllerTimeoutMs, condition)))
       throw new UsageError(`timed out waiting until ${description}; see 'kubelab status'`);
   };
-  const sourced = objects.map((object) => ({ object, file: undefined }));
-  return applyAll({ client, until, createsServiceAccounts: false }, sourced);
+  const manifestEntries = objects.map((object) => ({ object, file: undefined }));
+  return applyAll({ client, until, createsServiceAccounts: false }, manifestEntries);
 }
 
-export async function untilReady(
+export async function waitForAddon(
   host: CommandHost,
   client: Client,
   addon: { readonly name: AddonName; readonly addonObjects: readonly KubeObject[]; readonly timeoutMs: number },
@@ -62,7 +62,7 @@ export async function untilReady(
   const printedReasons = new Set<string>();
   let reasons: readonly string[] = [];
   const isReady = await pollUntil(host, timeoutMs, async () => {
-    const addonState = stateOf({
+    const addonState = computeAddonState({
       addonObjects,
       installedObjects: await fetchExisting(client, addonObjects),
       pods: await listAddonPods(client, name),

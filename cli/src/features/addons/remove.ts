@@ -9,7 +9,7 @@ import { fetchExisting, listAddonPods, pollUntil, withAddonLock } from './api.js
 import type { AddonName } from './contract.js';
 import { titleOf } from './state.js';
 
-const titlesMax = 3;
+const listedObjectsMax = 3;
 
 /** Deletes the objects, and waits until they and the add-on's pods are gone. */
 export async function deleteAddonObjects(
@@ -42,7 +42,7 @@ export async function deleteAddonObjects(
   });
   if (!areGone)
     throw new UsageError(
-      `${summaryOf(remainingObjects)} still existed after ${timeoutMs / 1_000} s. A node or the controller-manager may be down; see 'kubelab status'`,
+      `${formatObjectList(remainingObjects)} still existed after ${timeoutMs / 1_000} s. A node or the controller-manager may be down; see 'kubelab status'`,
     );
 }
 
@@ -61,7 +61,7 @@ export async function listCustomResources(
   return objects.flat();
 }
 
-export function summaryOf(objects: readonly KubeObject[]): string {
-  const overflowText = objects.length > titlesMax ? ` and ${objects.length - titlesMax} more` : '';
-  return `${objects.slice(0, titlesMax).map(titleOf).join(', ')}${overflowText}`;
+export function formatObjectList(objects: readonly KubeObject[]): string {
+  const overflowText = objects.length > listedObjectsMax ? ` and ${objects.length - listedObjectsMax} more` : '';
+  return `${objects.slice(0, listedObjectsMax).map(titleOf).join(', ')}${overflowText}`;
 }

@@ -27,15 +27,15 @@ export interface AddonState {
 }
 
 /** Compares the objects of an add-on's manifest with its objects and pods in the cluster. */
-export function stateOf(cluster: {
+export function computeAddonState(cluster: {
   readonly addonObjects: readonly KubeObject[];
   readonly installedObjects: readonly KubeObject[];
   readonly pods: readonly Pod[];
 }): AddonState {
   const { addonObjects, installedObjects, pods } = cluster;
   if (installedObjects.length === 0) return { state: 'disabled', reasons: [] };
-  const titles = new Set(installedObjects.map(titleOf));
-  const missingTitles = addonObjects.map(titleOf).filter((title) => !titles.has(title));
+  const installedTitles = new Set(installedObjects.map(titleOf));
+  const missingTitles = addonObjects.map(titleOf).filter((title) => !installedTitles.has(title));
   const reasons = [
     ...missingTitles.map((title) => `${title} is missing`),
     ...installedObjects.filter(isWorkload).flatMap((workload) => explainNotReady(workload, pods)),

@@ -42,7 +42,7 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
     .filter(({ metadata }) => metadata.name !== 'kubernetes')
     .flatMap(({ spec }) => (spec?.cidrs ?? []).flatMap(parseCidrs));
   const isStillValid = (address: string) => isInRanges([...ranges, ...extraRanges], address);
-  const taken = new Set<string>();
+  const usedIps = new Set<string>();
   let movedCount = 0;
   // The apiserver recreates the IPAddress objects for the new addresses.
   editObjects<IPAddress>(keys, 'networking.k8s.io/ipaddresses/', ({ metadata, spec }) =>
@@ -59,9 +59,9 @@ export function adaptServices(keys: BackupKeys, { network }: RestoreTarget): str
         throw new UsageError(
           `the Service ${serviceKey} has the address ${address}, but this cluster lacks that IP family. Restore into a cluster started with 'kubelab up --runtime namespace --ip-families ipv4,ipv6'`,
         );
-      if (taken.has(newIp))
+      if (usedIps.has(newIp))
         throw new UsageError(`the addresses of the backup's Services do not fit into ${network.serviceCidr}`);
-      taken.add(newIp);
+      usedIps.add(newIp);
       return newIp;
     });
     if (oldIps.every(isStillValid)) return undefined;

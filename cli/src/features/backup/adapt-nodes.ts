@@ -85,8 +85,8 @@ function adaptVolumes(
 ): string[] {
   const moveCounts = new Map<string, number>();
   // Prefers untainted nodes, because the volume's pod would stay Pending on a tainted one.
-  const untainted = target.nodes.filter((name) => target.instanceSettings?.[name]?.taints === undefined);
-  const candidates = untainted.length > 0 ? untainted : target.nodes;
+  const untaintedNodes = target.nodes.filter((name) => target.instanceSettings?.[name]?.taints === undefined);
+  const candidates = untaintedNodes.length > 0 ? untaintedNodes : target.nodes;
   const assignReplacementNode = (name: string) => {
     const newNode = candidates[((nodeNumberOf(name) ?? 1) - 1) % candidates.length];
     if (newNode === undefined)

@@ -60,7 +60,7 @@ function buildFileHeader(path: string, sizeBytes: number, mtimeSeconds: number):
   return tarHeader({ path, type: 'file', mode: 0o600, uid: 0, gid: 0, mtimeSeconds, sizeBytes });
 }
 
-function trailerOf(digest: string): Buffer {
+function buildTrailer(digest: string): Buffer {
   const digestLine = Buffer.from(`${digest}\n`);
   return Buffer.concat([buildFileHeader(entryNames.checksum, digestLine.length, 0), digestLine], trailerBytes);
 }
@@ -71,7 +71,7 @@ export async function* writeArchive(content: ArchiveContent): AsyncGenerator<Uin
     hash.update(chunk);
     yield chunk;
   }
-  yield trailerOf(hash.digest('hex'));
+  yield buildTrailer(hash.digest('hex'));
 }
 
 async function* generateEntries({ manifest, snapshot, volumes, gaps }: ArchiveContent): AsyncGenerator<Uint8Array> {
@@ -100,7 +100,7 @@ export async function readArchive(file: OpenFile): Promise<Archive> {
     if (firstBlock.length >= boltMagic.offset + 4 && firstBlock.readUInt32LE(boltMagic.offset) === boltMagic.value)
       return {
         manifest: undefined,
-        snapshot: snapshotAt(file, { from: 0, to: sizeBytes }),
+        snapshot: createSnapshotSource(file, { from: 0, to: sizeBytes }),
         volumes: new Map(),
         gaps: [],
       };
@@ -157,11 +157,11 @@ async function verifyChecksum(file: OpenFile): Promise<void> {
     throw new TarError('it does not end with its checksum, so it may be truncated');
   const hash = createHash('sha256');
   for await (const chunk of readChunks(file, { from: 0, to })) hash.update(chunk);
-  if (!trailer.equals(trailerOf(hash.digest('hex')))) throw new TarError('its checksum is wrong');
+  if (!trailer.equals(buildTrailer(hash.digest('hex')))) throw new TarError('its checksum is wrong');
 }
 
 async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
-  const spans = new Map<string, ByteRange>();
+  const volumeRanges = new Map<string, ByteRange>();
   let snapshot: ByteRange | undefined;
   let currentVolume: { readonly volume: string; readonly span: ByteRange; readonly order: EntryOrder } | undefined;
   let gaps: string[] = [];
@@ -188,22 +188,22 @@ async function readContent(file: OpenFile): Promise<Omit<Archive, 'manifest'>> {
     }
     const volume = part.path.split('/', 2).join('/');
     if (currentVolume?.volume !== volume) {
-      if (!isVolumePath(volume) || spans.has(volume))
+      if (!isVolumePath(volume) || volumeRanges.has(volume))
         throw new TarError(`${quoteTarName(part.path)} is at an unexpected position in the archive`);
-      if (spans.size >= volumesMax) throw new TarError(`it has more than ${volumesMax} volumes`);
+      if (volumeRanges.size >= volumesMax) throw new TarError(`it has more than ${volumesMax} volumes`);
       currentVolume = { volume, span: { from, to: from }, order: new EntryOrder(volume) };
-      spans.set(volume, currentVolume.span);
+      volumeRanges.set(volume, currentVolume.span);
     }
-    currentVolume.order.take(part);
+    currentVolume.order.accept(part);
     currentVolume.span.to = position + part.sizeBytes + padding(part.sizeBytes).length;
   }
   if (snapshot === undefined) throw new TarError(`its second entry is not ${entryNames.snapshot}`);
   if (position !== file.sizeBytes - trailerBytes) throw new TarError('it has extra data after its entries');
-  const volumes = new Map([...spans].map(([volume, span]) => [volume, () => readChunks(file, span)]));
-  return { snapshot: snapshotAt(file, snapshot), volumes, gaps };
+  const volumes = new Map([...volumeRanges].map(([volume, span]) => [volume, () => readChunks(file, span)]));
+  return { snapshot: createSnapshotSource(file, snapshot), volumes, gaps };
 }
 
-function snapshotAt(file: OpenFile, { from, to }: ByteRange): SnapshotSource {
+function createSnapshotSource(file: OpenFile, { from, to }: ByteRange): SnapshotSource {
   if (to - from > snapshotBytesMax)
     throw new UsageError(`the snapshot in ${file.path} is larger than ${snapshotBytesMax / 2 ** 30} GiB`);
   return {

@@ -64,7 +64,7 @@ export class ComponentCaller {
     try {
       const stream = await this.#openStream(name, method, head);
       for await (const payload of chunks) {
-        await stream.writable();
+        await stream.waitUntilWritable();
         if (!stream.send({ head: null, payload })) break;
       }
       stream.end();

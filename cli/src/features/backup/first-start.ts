@@ -1,12 +1,12 @@
 import type { Versioned } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
-import { withInterruptSignal, uninterrupted } from '../../host/signals.adapter.js';
+import { withInterruptSignal, deferSignals } from '../../host/signals.adapter.js';
 import { storedMinorVersion } from './adapt.js';
 import { openFile } from './files.adapter.js';
 import { describeBackup, loadBackup, type PlanOptions, planRestore } from './plan.js';
 import { runRestore } from './steps.js';
-import { stoppedClusterDriver } from './stopped-site.js';
+import { createStoppedDriver } from './stopped-site.js';
 
 /**
  * Called by `kubelab up`: restores a backup that `kubelab restore` staged in the data directory before the
@@ -19,10 +19,10 @@ export async function restoreAtStart(host: CommandHost, path: string, options: P
     const backup = await loadBackup(world, file);
     const plan = planRestore(backup, options);
     for (const note of plan.notes) terminal.progress(`note: ${note}`);
-    const driver = stoppedClusterDriver(host, options.cluster);
-    // On a signal, `withInterruptSignal` lets the restore roll back or finish, and `uninterrupted` delays the
+    const driver = createStoppedDriver(host, options.cluster);
+    // On a signal, `withInterruptSignal` lets the restore roll back or finish, and `deferSignals` delays the
     // process exit until then.
-    await uninterrupted(() =>
+    await deferSignals(() =>
       withInterruptSignal((interruptSignal) =>
         runRestore(world, driver, plan, { progress: terminal.progress, interruptSignal }),
       ),
@@ -39,7 +39,7 @@ export async function restoreAtStart(host: CommandHost, path: string, options: P
  * Returns the Kubernetes version of a backup. Backups do not record whether strict API validation was on, so
  * it is assumed to be off.
  */
-export async function versionOfBackup(world: World, path: string): Promise<Versioned> {
+export async function readBackupVersion(world: World, path: string): Promise<Versioned> {
   const file = await openFile(path);
   try {
     const { keys } = await loadBackup(world, file);

@@ -10,7 +10,7 @@ import { archivePathOf, volumeNodeOf } from './claims.js';
 import type { OpenFile } from './files.adapter.js';
 import type { RestorePlan } from './steps.js';
 import { listStoredObjects } from './stored-objects.js';
-import { storeMembers, targetOf } from './target.js';
+import { etcdPeerAddresses, restoreTargetOf } from './target.js';
 import { type MinorVersions, restoredMinorVersions, versionNotes } from './version.js';
 
 export interface Backup {
@@ -53,7 +53,7 @@ export function planRestore(
   { cluster, caPem, withVolumes }: PlanOptions,
 ): RestorePlan & { readonly notes: readonly string[]; readonly minors: MinorVersions } {
   const minors = restoredMinorVersions(keys, cluster, caPem);
-  const target = targetOf(cluster, caPem);
+  const target = restoreTargetOf(cluster, caPem);
   const notes = adaptToTarget(keys, target).map((difference) => `this cluster has ${difference}`);
   notes.push(...versionNotes(minors));
   const allVolumes = listStoredObjects<PersistentVolume>(keys, 'core/persistentvolumes/');
@@ -80,7 +80,7 @@ export function planRestore(
     keys,
     volumes,
     unrestoredDisks: target.nodes.length > 0 ? otherDisks : [],
-    members: storeMembers(cluster),
+    members: etcdPeerAddresses(cluster),
     notes,
     minors,
   };

@@ -13,10 +13,10 @@ import type { CommandHost } from '../../host/command-host.js';
 import { ComponentCaller, runAllToCompletion } from './calls.js';
 import type { RestoreDriver } from './steps.js';
 import { createLocalMember } from './stopped-site.js';
-import { storeMembers } from './target.js';
+import { etcdPeerAddresses } from './target.js';
 import { type MinorVersions, recordVersionOnHost } from './version.js';
 
-const waitMs = 120_000;
+const statusTimeoutMs = 120_000;
 /**
  * The restore has succeeded once etcd is serving again. After that, resume() waits this long for the other
  * components, and then only warns.
@@ -52,7 +52,7 @@ export class RunningClusterDriver implements RestoreDriver {
   #componentsToAwait: readonly string[] = [];
 
   constructor(host: CommandHost, knownCluster: KnownCluster, backup: BackupInfo) {
-    const context = host.wireContext('kubelab');
+    const context = host.createWireContext('kubelab');
     this.#host = host;
     this.#knownCluster = knownCluster;
     this.#caller = new ComponentCaller(context, knownCluster);
@@ -65,15 +65,15 @@ export class RunningClusterDriver implements RestoreDriver {
 
   async prepare(needsNodes: boolean): Promise<readonly string[]> {
     const { cluster } = this.#knownCluster;
-    const staying = Object.keys(storeMembers(cluster));
-    await this.#admitMembers(staying.filter((name) => cluster.own?.[name]?.phase !== undefined));
-    const members = await this.#statusOf(instanceNames(cluster, 'etcd-raft'));
+    const remainingMembers = Object.keys(etcdPeerAddresses(cluster));
+    await this.#admitMembers(remainingMembers.filter((name) => cluster.own?.[name]?.phase !== undefined));
+    const members = await this.#fetchStatuses(instanceNames(cluster, 'etcd-raft'));
     // With Docker Compose, skips a member that is being removed and is already down.
     this.#members = members
-      .filter((member) => staying.includes(member.name) || !this.#hasContainers || !isDown(member))
+      .filter((member) => remainingMembers.includes(member.name) || !this.#hasContainers || !isDown(member))
       .map(({ name }) => name);
     const requiredComponents = [...(this.#hasContainers ? this.#members : []), ...(needsNodes ? this.#nodes : [])];
-    const statuses = await this.#statusOf(requiredComponents);
+    const statuses = await this.#fetchStatuses(requiredComponents);
     const dockerHints = new Set(
       statuses.flatMap(({ state, needsDocker }) => (state === 'restarting' ? [] : (needsDocker ?? []))),
     );
@@ -100,7 +100,7 @@ export class RunningClusterDriver implements RestoreDriver {
     };
   }
 
-  volumes(requestedNode: string | undefined): ReturnType<RestoreDriver['volumes']> {
+  getVolumes(requestedNode: string | undefined): ReturnType<RestoreDriver['getVolumes']> {
     const caller = this.#caller;
     const node = requestedNode ?? this.#nodes[0] ?? '';
     return {
@@ -122,17 +122,17 @@ export class RunningClusterDriver implements RestoreDriver {
       text: `restores ${this.#backup.name}`,
       settles: true,
     });
-    const working = (await this.#supervisor.status()).components.filter(
+    const liveComponents = (await this.#supervisor.status()).components.filter(
       ({ state, needsDocker, certificateExpired }) =>
         state !== 'stopped' && state !== 'paused' && needsDocker === undefined && certificateExpired === null,
     );
-    const apiservers = working.filter(({ kind }) => kind === 'apiserver').map(({ name }) => name);
+    const apiservers = liveComponents.filter(({ kind }) => kind === 'apiserver').map(({ name }) => name);
     // Restarts leader-elected components, which cache old state, such as a ReplicaSet's expected pods.
-    const leaderElectedNames = working.filter(({ kind }) => descriptionOf(kind).usesLeaderElection).map(({ name }) => name);
+    const leaderElectedNames = liveComponents.filter(({ kind }) => descriptionOf(kind).usesLeaderElection).map(({ name }) => name);
     // A backup of another version also restarts the apiservers, which create their built-in objects at start.
     const { isFromThisRelease, minors } = this.#backup;
     const namesToRestart =
-      isFromThisRelease && minors.saved === minors.newMinor ? leaderElectedNames : [...apiservers, ...leaderElectedNames];
+      isFromThisRelease && minors.backupMinor === minors.newMinor ? leaderElectedNames : [...apiservers, ...leaderElectedNames];
     this.#componentsToAwait = [...apiservers, ...leaderElectedNames, ...(killsPods ? this.#nodes : [])];
     await Promise.all([
       this.#controlComponents('restart', namesToRestart, {
@@ -149,7 +149,7 @@ export class RunningClusterDriver implements RestoreDriver {
   async resume(revision: number): Promise<void> {
     const { oldMinor, newMinor } = this.#backup.minors;
     if (newMinor !== oldMinor) await this.#changeVersion(newMinor);
-    const members = Object.keys(storeMembers(this.#knownCluster.cluster));
+    const members = Object.keys(etcdPeerAddresses(this.#knownCluster.cluster));
     await this.#controlComponents(this.#hasContainers ? 'restart' : 'start', members, {
       text: 'starts the restored etcd members',
     });
@@ -227,7 +227,7 @@ export class RunningClusterDriver implements RestoreDriver {
       await this.#caller.request('supervisor', restoreMethod, { id: this.#restoreId, action, names, ...details });
   }
 
-  async #statusOf(names: readonly string[]): Promise<ComponentStatus[]> {
+  async #fetchStatuses(names: readonly string[]): Promise<ComponentStatus[]> {
     return (await this.#supervisor.status()).components.filter(({ name }) => names.includes(name));
   }
 
@@ -249,9 +249,9 @@ export class RunningClusterDriver implements RestoreDriver {
       const status = await this.#caller.query(name, 'debug.status');
       return status !== undefined && matches(propertiesOf(status));
     };
-    if (!(await this.#pollUntil(waitMs, condition)))
+    if (!(await this.#pollUntil(statusTimeoutMs, condition)))
       throw new UsageError(
-        `${name} did not ${goal} within ${waitMs / 1_000} s; see 'kubelab status' and its log`,
+        `${name} did not ${goal} within ${statusTimeoutMs / 1_000} s; see 'kubelab status' and its log`,
       );
   }
 

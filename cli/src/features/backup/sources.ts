@@ -92,7 +92,7 @@ export async function listVolumes(
   const addresses = components(knownCluster.cluster).flatMap(({ name, kind, listen }) =>
     kind === 'etcd-raft' && name === (member ?? name) ? [listen] : [],
   );
-  const store = connectStore(host.wireContext('kubelab'), { addresses, tls: knownCluster.tls });
+  const store = connectStore(host.createWireContext('kubelab'), { addresses, tls: knownCluster.tls });
   const prefixKey = Buffer.from(volumesPrefix);
   const range = { rangeEnd: prefixEnd(prefixKey), revision, serializable: true, limit: volumesPerPage };
   const volumes: PersistentVolume[] = [];

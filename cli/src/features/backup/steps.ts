@@ -14,7 +14,7 @@ export interface RestoreDriver {
   prepare(needsNodes: boolean): Promise<readonly string[]>;
   getMember(name: string): RestorableMember;
   /** Returns the volumes of that node, or of any node if `node` is undefined. */
-  volumes(node: string | undefined): Omit<VolumeFolders, 'read'>;
+  getVolumes(node: string | undefined): Omit<VolumeFolders, 'read'>;
   /** Returns the highest revision that a member reports, or 0. */
   fetchRevision(): Promise<number>;
   /**
@@ -73,46 +73,46 @@ export interface RestoreContext {
  */
 export async function runRestore(
   { clock, random }: Pick<World, 'clock' | 'random'>,
-  site: RestoreDriver,
+  driver: RestoreDriver,
   plan: RestorePlan,
   context: RestoreContext,
 ): Promise<void> {
   const { progress, interruptSignal } = context;
   const id = random.uuid();
   const { keys, volumes } = plan;
-  const members = await site.prepare(volumes.length > 0);
-  await stage({ id, site, plan }, context);
+  const members = await driver.prepare(volumes.length > 0);
+  await stageBackup({ id, driver, plan }, context);
   interruptSignal.addEventListener('abort', () =>
     progress('the restore cannot be undone, so it continues; a second Ctrl-C leaves it unfinished'),
   );
-  const highestRevision = Math.max(keys.revision, await site.fetchRevision());
+  const highestRevision = Math.max(keys.revision, await driver.fetchRevision());
   try {
     progress('stop the old etcd cluster');
-    await runAllToCompletion(members, (name) => site.getMember(name).fence(id));
-    await site.halt({ killsPods: volumes.length > 0 });
+    await runAllToCompletion(members, (name) => driver.getMember(name).fence(id));
+    await driver.halt({ killsPods: volumes.length > 0 });
     if (volumes.length > 0) progress(`replace the data of ${counted(volumes.length, 'volume')}`);
-    for (const { path, node } of volumes) await site.volumes(node).install(path);
-    const store = { members: plan.members, revision: nextRevision(highestRevision, clock.nowMs()) };
+    for (const { path, node } of volumes) await driver.getVolumes(node).install(path);
+    const newStore = { members: plan.members, revision: nextRevision(highestRevision, clock.nowMs()) };
     progress(
-      `create a new etcd cluster of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${store.revision}`,
+      `create a new etcd cluster of ${counted(Object.keys(plan.members).length, 'member')}, after revision ${newStore.revision}`,
     );
-    await runAllToCompletion(members, (name) => site.getMember(name).install(id, store));
+    await runAllToCompletion(members, (name) => driver.getMember(name).install(id, newStore));
     for (const disk of plan.unrestoredDisks)
-      await site
-        .volumes(undefined)
+      await driver
+        .getVolumes(undefined)
         .provide(disk)
         .catch((error: unknown) => {
           if (!(error instanceof UsageError)) throw error;
           progress(`warning: ${disk} may be missing (${error.message})`);
         });
-    await site.resume(store.revision);
+    await driver.resume(newStore.revision);
   } catch (error) {
     throw withAdvice(error, 'The restore did not finish; run it again');
   }
 }
 
-async function stage(
-  { id, site, plan }: { readonly id: string; readonly site: RestoreDriver; readonly plan: RestorePlan },
+async function stageBackup(
+  { id, driver, plan }: { readonly id: string; readonly driver: RestoreDriver; readonly plan: RestorePlan },
   { progress, interruptSignal, lostSignal }: RestoreContext,
 ): Promise<void> {
   // Ends the data early instead of failing the call, so that the receiver has stopped before the clean-up.
@@ -126,14 +126,14 @@ async function stage(
     lostSignal?.throwIfAborted();
     interruptSignal.throwIfAborted();
   };
-  const members = Object.keys(plan.members).map((name) => site.getMember(name));
+  const members = Object.keys(plan.members).map((name) => driver.getMember(name));
   try {
     progress(`copy the backup to the etcd members${plan.volumes.length > 0 ? ' and nodes' : ''}`);
     await runAllToCompletion(members, (member) => member.stage(id, untilInterrupted(plan.keys.snapshot())));
     let wrongOwnerCount = 0;
     for (const { path, node, entries } of plan.volumes) {
       throwIfAborted();
-      wrongOwnerCount += await site.volumes(node).stage(path, untilInterrupted(entries()));
+      wrongOwnerCount += await driver.getVolumes(node).stage(path, untilInterrupted(entries()));
     }
     throwIfAborted();
     if (wrongOwnerCount > 0)
@@ -146,7 +146,7 @@ async function stage(
     // If the lock was lost, staged volumes are not removed. They carry no restore ID, so they could belong to
     // the new lock holder.
     if (lostSignal?.aborted) throw withAdvice(lostSignal.reason, 'Nothing was restored');
-    await Promise.allSettled(plan.volumes.map(({ path, node }) => site.volumes(node).unstage(path)));
+    await Promise.allSettled(plan.volumes.map(({ path, node }) => driver.getVolumes(node).unstage(path)));
     if (interruptSignal.aborted) throw new UsageError('interrupted; nothing was restored', 130);
     throw withAdvice(error, 'Nothing was restored');
   }

@@ -2,7 +2,7 @@ import { MemberFolder, type RestorableMember } from '@kubelab/etcd-raft/backup';
 import { stopAllPods } from '@kubelab/kubelet';
 import { type ClusterOptions, placementOf, writeCluster } from '@kubelab/supervisor/cluster';
 import { instanceNames } from '@kubelab/supervisor/reconfigure';
-import { withSettledMembers } from '@kubelab/supervisor/service';
+import { withoutPendingJoins } from '@kubelab/supervisor/service';
 import type { CommandHost } from '../../host/command-host.js';
 import type { RestoreDriver } from './steps.js';
 import { localVolumes, volumesInUserNamespace } from './volumes-inside.adapter.js';
@@ -24,7 +24,7 @@ export function createLocalMember(
 ): RestorableMember {
   const { world } = host;
   const directory = `${dataDirectory}/${name}`;
-  const folder = new MemberFolder(world, { name, directory, log: host.wireContext('kubelab').telemetry.log });
+  const folder = new MemberFolder(world, { name, directory, log: host.createWireContext('kubelab').telemetry.log });
   return {
     stage: (id, snapshot) => folder.stage(id, snapshot),
     unstage: (id) => folder.unstage(id),
@@ -40,7 +40,7 @@ export function createLocalMember(
  * Returns the driver that `kubelab restore` uses for a stopped local cluster. The caller must hold the lock
  * on the data directory.
  */
-export function stoppedClusterDriver(host: CommandHost, cluster: ClusterOptions): RestoreDriver {
+export function createStoppedDriver(host: CommandHost, cluster: ClusterOptions): RestoreDriver {
   const { world } = host;
   const { dataDirectory } = cluster;
   const placement = placementOf(host, cluster);
@@ -51,10 +51,10 @@ export function stoppedClusterDriver(host: CommandHost, cluster: ClusterOptions)
   return {
     prepare: async () => instanceNames(cluster, 'etcd-raft'),
     getMember: (name) => createLocalMember(host, cluster, name),
-    volumes: () => volumes,
+    getVolumes: () => volumes,
     fetchRevision: async () => 0,
     halt: async ({ killsPods }) => {
-      await writeCluster(world, withSettledMembers(cluster));
+      await writeCluster(world, withoutPendingJoins(cluster));
       // If the supervisor was killed, pods may still be running, unless they ran in the cluster's private
       // Linux namespaces.
       if (!killsPods || placement !== 'machine') return;

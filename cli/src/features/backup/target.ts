@@ -24,7 +24,7 @@ export interface RestoreTarget {
   readonly volumeDirectory: ClusterLayout['settings']['volumeDirectory'];
 }
 
-export function targetOf(cluster: ClusterOptions, caPem: string): RestoreTarget {
+export function restoreTargetOf(cluster: ClusterOptions, caPem: string): RestoreTarget {
   const nodes = instanceNames(cluster, 'kubelet');
   const { own: instanceSettings } = cluster;
   if (cluster.containers === true)
@@ -34,7 +34,7 @@ export function targetOf(cluster: ClusterOptions, caPem: string): RestoreTarget 
 }
 
 /** Returns the peer address of each member of the restored etcd cluster, by name. */
-export function storeMembers(cluster: ClusterOptions): Record<string, Address> {
+export function etcdPeerAddresses(cluster: ClusterOptions): Record<string, Address> {
   const instances =
     cluster.containers === true
       ? instancesOf(topologyOf(cluster)).map((instance) => ({
@@ -43,8 +43,8 @@ export function storeMembers(cluster: ClusterOptions): Record<string, Address> {
           listen: containerAddress(instance, 'wire'),
         }))
       : components(cluster);
-  const staying = instances.filter(
+  const remainingMembers = instances.filter(
     ({ name, kind }) => kind === 'etcd-raft' && cluster.own?.[name]?.phase !== 'leaving',
   );
-  return Object.fromEntries(staying.map(({ name, listen }) => [name, listen]));
+  return Object.fromEntries(remainingMembers.map(({ name, listen }) => [name, listen]));
 }

@@ -9,11 +9,11 @@ import { isFromOtherCluster, storedMinorVersion } from './adapt.js';
 import type { BackupKeys } from './stored-objects.js';
 
 /**
- * Kubernetes minor versions in a restore: the backup's (`saved`), and the cluster's before and after the
+ * Kubernetes minor versions in a restore: the backup's (`backupMinor`), and the cluster's before and after the
  * restore.
  */
 export interface MinorVersions {
-  readonly saved: number;
+  readonly backupMinor: number;
   readonly oldMinor: number;
   readonly newMinor: number;
 }
@@ -28,23 +28,23 @@ export function restoredMinorVersions(
   cluster: ClusterOptions,
   caPem: string,
 ): MinorVersions {
-  const [saved, oldMinor] = [storedMinorVersion(keys), minorOf(cluster)];
-  if (saved > oldMinor) {
+  const [backupMinor, oldMinor] = [storedMinorVersion(keys), minorOf(cluster)];
+  if (backupMinor > oldMinor) {
     const setting = cluster.containers === true ? versionVariable : '--kubernetes-version';
     throw new UsageError(
-      `the backup is from Kubernetes 1.${saved}, but this cluster runs 1.${oldMinor}; start it with ${setting}=1.${saved} first`,
+      `the backup is from Kubernetes 1.${backupMinor}, but this cluster runs 1.${oldMinor}; start it with ${setting}=1.${backupMinor} first`,
     );
   }
   // `isStrict` is false if the user has not chosen a version explicitly.
   const mayAdoptVersion = cluster.containers === true && cluster.kubernetesVersion?.isStrict === false;
-  return { saved, oldMinor, newMinor: mayAdoptVersion && isFromOtherCluster(keys, caPem) ? saved : oldMinor };
+  return { backupMinor, oldMinor, newMinor: mayAdoptVersion && isFromOtherCluster(keys, caPem) ? backupMinor : oldMinor };
 }
 
-export function versionNotes({ saved, oldMinor, newMinor }: MinorVersions): string[] {
-  if (saved < newMinor) return [`the objects are upgraded from Kubernetes 1.${saved} to 1.${newMinor}`];
+export function versionNotes({ backupMinor, oldMinor, newMinor }: MinorVersions): string[] {
+  if (backupMinor < newMinor) return [`the objects are upgraded from Kubernetes 1.${backupMinor} to 1.${newMinor}`];
   if (newMinor === oldMinor) return [];
   return [
-    `this cluster switches to the backup's Kubernetes 1.${saved}; ` +
+    `this cluster switches to the backup's Kubernetes 1.${backupMinor}; ` +
       `to upgrade it later, set ${versionVariable}=1.${oldMinor}`,
   ];
 }

@@ -19,7 +19,7 @@ export interface VolumeSource {
   listVolumes(): Promise<readonly PersistentVolume[]>;
 }
 
-function titleOf({ metadata, spec }: PersistentVolume): string {
+function describeVolume({ metadata, spec }: PersistentVolume): string {
   const claim = spec?.claimRef;
   return claim === undefined ? `the volume ${metadata.name}` : `the PVC ${claim.namespace}/${claim.name}`;
 }
@@ -33,7 +33,7 @@ const isBeingDeleted = ({ spec, status }: PersistentVolume) =>
  */
 export class VolumeSaver {
   /** The archive paths of the volumes saved so far. */
-  readonly saved = new Set<string>();
+  readonly savedPaths = new Set<string>();
   /** Warnings about data that could not be saved, which make the backup incomplete. */
   readonly gaps = new BoundedLines();
   /** Notes about omissions that lose no data. */
@@ -48,16 +48,16 @@ export class VolumeSaver {
   async *readEntries(volumes: readonly PersistentVolume[]): AsyncGenerator<Uint8Array> {
     for (const volume of volumes) yield* this.#readVolume(volume);
     if (volumes.length === 0) return;
-    const staying = (await this.#source.listVolumes()).filter((volume) => !isBeingDeleted(volume));
-    const remainingNames = new Set(staying.map(({ metadata }) => metadata.name));
+    const remainingVolumes = (await this.#source.listVolumes()).filter((volume) => !isBeingDeleted(volume));
+    const remainingNames = new Set(remainingVolumes.map(({ metadata }) => metadata.name));
     for (const volume of volumes)
       if (!isBeingDeleted(volume) && !remainingNames.has(volume.metadata.name))
-        this.gaps.add(`${titleOf(volume)}: it was deleted during the backup, so its data may be missing`);
+        this.gaps.add(`${describeVolume(volume)}: it was deleted during the backup, so its data may be missing`);
   }
 
   async *#readVolume(volume: PersistentVolume): AsyncGenerator<Uint8Array> {
     const { nodes, respondingNodes, isFolderShared, read } = this.#source;
-    const [path, volumeNode, title] = [archivePathOf(volume), volumeNodeOf(volume), titleOf(volume)];
+    const [path, volumeNode, title] = [archivePathOf(volume), volumeNodeOf(volume), describeVolume(volume)];
     const gaps = isBeingDeleted(volume) ? this.notes : this.gaps;
     // A statically provisioned volume that no PVC has claimed holds no pod data, so skipping it loses
     // nothing.
@@ -67,7 +67,7 @@ export class VolumeSaver {
         `${title}: its data is outside the cluster's directories; copy it yourself`,
       );
     // Two PersistentVolumes may refer to the same disk.
-    if (this.saved.has(path)) return;
+    if (this.savedPaths.has(path)) return;
     const isOnExternalNode = volumeNode !== undefined && !nodes.includes(volumeNode);
     const externalNodeMessage = `${title}: its data is on ${volumeNode}, which is not a kubelab node`;
     if (isOnExternalNode && !isFolderShared) return gaps.add(externalNodeMessage);
@@ -84,7 +84,7 @@ export class VolumeSaver {
       hasFolder = true;
       if (isRecord(head)) (head.isGap === true ? gaps : this.notes).add(`${title}: ${head.text}`);
       else {
-        this.saved.add(path);
+        this.savedPaths.add(path);
         yield payload;
       }
     }

@@ -54,10 +54,10 @@ export function volumesInUserNamespace(
 }
 
 /** Runs one step in the child process in the user namespace. */
-export async function stepInside(dataDirectory: string, step: string, volume: string): Promise<void> {
+export async function runStepInUserNamespace(dataDirectory: string, step: string, volume: string): Promise<void> {
   if (process.send === undefined) throw new UsageError("'kubelab restore' starts this command", 2);
   const send = (message: object) =>
-    new Promise((sent) => process.send?.(message, undefined, undefined, sent));
+    new Promise((onSent) => process.send?.(message, undefined, undefined, onSent));
   async function* receiveEntries() {
     for (;;) {
       const response = new Promise((resolve) => process.once('message', resolve));
@@ -68,11 +68,11 @@ export async function stepInside(dataDirectory: string, step: string, volume: st
     }
   }
   const folders = localVolumes(dataDirectory);
-  const work =
+  const stepResult =
     step === 'stage'
       ? folders.stage(volume, receiveEntries())
       : folders[step === 'install' || step === 'provide' ? step : 'unstage'](volume);
-  await work.then(
+  await stepResult.then(
     (result) => send({ result: result ?? 0 }),
     (error: unknown) => send({ error: messageOf(error) }),
   );

@@ -6,7 +6,7 @@ import type { CommandHost } from '../../host/command-host.js';
 /** Returns the possible paths of a backup that is to be restored at the cluster's first start. */
 export function pendingBackupPaths(dataDirectory: string) {
   return {
-    whole: `${dataDirectory}/to-restore`,
+    withVolumes: `${dataDirectory}/to-restore`,
     withoutVolumes: `${dataDirectory}/to-restore-without-volumes`,
   };
 }
@@ -24,7 +24,7 @@ export async function restorePendingBackup(
   for (const path of Object.values(paths)) {
     if (!(await host.world.disk.exists(path))) continue;
     const { restoreAtStart } = await import('./first-start.js');
-    await restoreAtStart(host, path, { cluster, caPem, withVolumes: path === paths.whole });
+    await restoreAtStart(host, path, { cluster, caPem, withVolumes: path === paths.withVolumes });
   }
 }
 
@@ -34,6 +34,6 @@ export async function pendingBackupVersion(
   dataDirectory: string,
 ): Promise<Versioned | undefined> {
   for (const path of Object.values(pendingBackupPaths(dataDirectory)))
-    if (await world.disk.exists(path)) return (await import('./first-start.js')).versionOfBackup(world, path);
+    if (await world.disk.exists(path)) return (await import('./first-start.js')).readBackupVersion(world, path);
   return undefined;
 }

@@ -127,7 +127,7 @@ export async function queryInstance(
 ): Promise<ReportedStatus | undefined> {
   const addresses = [reachableAddress(cluster, instance, 'wire')];
   const tls = await loadAdminTls(host, cluster);
-  const client = dialWire(host.wireContext('kubelab'), { addresses, tls, to: instance.name });
+  const client = dialWire(host.createWireContext('kubelab'), { addresses, tls, to: instance.name });
   try {
     const { head } = await client.request('debug.status', { head: {}, payload: noBytes }, { deadlineMs });
     return isRecord(head) ? { ready: head.ready === true, role: String(head.role) } : undefined;
@@ -146,7 +146,7 @@ export async function withApi<T>(
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
   return withApiClient(
-    host.wireContext('kubelab'),
+    host.createWireContext('kubelab'),
     { cluster, tls: await loadAdminTls(host, cluster) },
     work,
   );

@@ -19,7 +19,7 @@ export function factsOf({ components }: ClusterFacts, name: string): ComponentFa
 /** Returns all problems, causes before their consequences. Each sentence ends with the remedy. */
 export function findProblems(facts: ClusterFacts): string[] {
   if (facts.adminCertDefect !== undefined) return [describeCertificateProblem(facts.adminCertDefect)];
-  const { nextStep, skipped } = findTutorialProgress(facts);
+  const { nextStep, skippedSteps } = findTutorialProgress(facts);
   const isInNextStep = ({ name }: ComponentFacts) => nextStep?.command.split(' ').includes(name) === true;
   const addedComponents = facts.components.filter(({ isAdded }) => isAdded);
   const problems = [
@@ -29,16 +29,16 @@ export function findProblems(facts: ClusterFacts): string[] {
     ...[...addedComponents, ...facts.components.filter(isInNextStep)].map(findPortProblem),
     findQuorumProblem(facts),
     ...addedComponents.map((component) => findProcessProblem(facts, component)),
-    ...skipped.map(
-      ({ number, title, without, command }) =>
-        `step ${number} (${title}) was skipped, so ${without}: '${command}'`,
+    ...skippedSteps.map(
+      ({ number, title, effectIfSkipped, command }) =>
+        `step ${number} (${title}) was skipped, so ${effectIfSkipped}: '${command}'`,
     ),
   ];
   return [...new Set(problems.filter((problem) => problem !== undefined))];
 }
 
 /** Returns the reason why a component would not become ready if it were started now. */
-export function startProblem(facts: ClusterFacts, component: ComponentFacts): string | undefined {
+export function findStartProblem(facts: ClusterFacts, component: ComponentFacts): string | undefined {
   const { name, kind, isAdded } = component;
   const defect = facts.adminCertDefect ?? component.certificateDefect;
   if (defect !== undefined) return describeCertificateProblem(defect);
@@ -53,18 +53,18 @@ export function startProblem(facts: ClusterFacts, component: ComponentFacts): st
 }
 
 /** Returns the reason why these components would not become ready as static pods. */
-export function staticPodProblem(facts: ClusterFacts, selectedComponents: readonly ComponentFacts[]): string | undefined {
+export function findStaticPodProblem(facts: ClusterFacts, selectedComponents: readonly ComponentFacts[]): string | undefined {
   const nonControlPlane = selectedComponents.find(({ kind }) => !controlPlaneKinds.includes(kind));
   if (nonControlPlane !== undefined)
     return `${nonControlPlane.name} is not a control plane component (${controlPlaneKinds.join(', ')})`;
-  const unknown = selectedComponents.find(({ isAdded }) => !isAdded);
-  if (unknown !== undefined)
-    return `${unknown.name} is not part of the cluster yet: '${startCommand(unknown.name)}'`;
+  const unregisteredComponent = selectedComponents.find(({ isAdded }) => !isAdded);
+  if (unregisteredComponent !== undefined)
+    return `${unregisteredComponent.name} is not part of the cluster yet: '${startCommand(unregisteredComponent.name)}'`;
   if (!facts.components.some((component) => component.name === firstNode && isRunning(component)))
     return `static pods need a kubelet, and ${firstNode} is not running: '${startCommand(firstNode)}'`;
   // Treats the chosen components as running, because the kubelet will start them from their manifests.
   const components = facts.components.map((candidate) => (selectedComponents.includes(candidate) ? { ...candidate, pid: 0 } : candidate));
-  const problems = selectedComponents.map((component) => startProblem({ ...facts, components }, component));
+  const problems = selectedComponents.map((component) => findStartProblem({ ...facts, components }, component));
   return problems.find((problem) => problem !== undefined) ?? findQuorumProblem({ components });
 }
 

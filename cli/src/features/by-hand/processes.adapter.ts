@@ -48,6 +48,6 @@ async function identifyProcess(
   if (program?.endsWith(programPathOf(instance.description.kind)) !== true) return undefined;
   const pkiDirectory = dirname(resolve(await readlink(`/proc/${pid}/cwd`), certificatePath));
   if ((await realpath(dirname(pkiDirectory))) !== directory) return undefined;
-  const variables = (await readFile(`/proc/${pid}/environ`, 'utf8')).split('\0');
-  return { name: instance.name, pid, isInPod: variables.some((text) => text.startsWith('KUBELAB_MOUNTS=')) };
+  const envEntries = (await readFile(`/proc/${pid}/environ`, 'utf8')).split('\0');
+  return { name: instance.name, pid, isInPod: envEntries.some((text) => text.startsWith('KUBELAB_MOUNTS=')) };
 }

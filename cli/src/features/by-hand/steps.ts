@@ -9,7 +9,7 @@ export interface Step {
   /** Returns the next command to run, or undefined if the step is done. */
   readonly nextCommand: (facts: ClusterFacts) => string | undefined;
   /** The consequence of skipping the step. Absent for optional steps. */
-  readonly without?: string;
+  readonly effectIfSkipped?: string;
 }
 
 export const startCommand = (...names: readonly string[]): string =>
@@ -47,8 +47,8 @@ function pendingStaticPods({ components }: ClusterFacts): string | undefined {
 export const steps: readonly Step[] = [
   // Always done: the facts can only be collected once the certificates exist.
   { title: 'Certificates', nextCommand: () => undefined },
-  { title: 'The store', nextCommand: pendingStart('etcd-raft-0'), without: 'no object can be stored' },
-  { title: 'An apiserver', nextCommand: pendingStart('apiserver-0'), without: 'there is no API' },
+  { title: 'The store', nextCommand: pendingStart('etcd-raft-0'), effectIfSkipped: 'no object can be stored' },
+  { title: 'An apiserver', nextCommand: pendingStart('apiserver-0'), effectIfSkipped: 'there is no API' },
   { title: 'The dashboard', nextCommand: pendingStart('dashboard-0') },
   {
     title: 'A Deployment',
@@ -58,27 +58,27 @@ export const steps: readonly Step[] = [
   {
     title: 'The controller-manager',
     nextCommand: pendingStart('controller-manager-0'),
-    without: 'Deployments get no pods',
+    effectIfSkipped: 'Deployments get no pods',
   },
   { title: 'A Binding', nextCommand: pendingBinding },
-  { title: 'The scheduler', nextCommand: pendingStart('scheduler-0'), without: 'pods are not scheduled' },
-  { title: 'A kubelet', nextCommand: pendingStart('node-1'), without: 'no pod runs' },
+  { title: 'The scheduler', nextCommand: pendingStart('scheduler-0'), effectIfSkipped: 'pods are not scheduled' },
+  { title: 'A kubelet', nextCommand: pendingStart('node-1'), effectIfSkipped: 'no pod runs' },
   {
     title: 'kube-proxy',
     nextCommand: pendingStart('kube-proxy-1'),
-    without: 'connections to Services are refused',
+    effectIfSkipped: 'connections to Services are refused',
   },
-  { title: 'DNS', nextCommand: pendingStart('dns-0'), without: 'pods cannot resolve Service names' },
-  { title: 'Three members', nextCommand: pendingMemberChange, without: 'etcd fails if a single member fails' },
+  { title: 'DNS', nextCommand: pendingStart('dns-0'), effectIfSkipped: 'pods cannot resolve Service names' },
+  { title: 'Three members', nextCommand: pendingMemberChange, effectIfSkipped: 'etcd fails if a single member fails' },
   {
     title: 'Two apiservers',
     nextCommand: pendingStart('apiserver-1', 'endpoint-0'),
-    without: 'kubectl fails if apiserver-0 fails',
+    effectIfSkipped: 'kubectl fails if apiserver-0 fails',
   },
   {
     title: 'Standbys',
     nextCommand: pendingStart('controller-manager-1', 'scheduler-1'),
-    without: 'the controller-manager and the scheduler have no standby',
+    effectIfSkipped: 'the controller-manager and the scheduler have no standby',
   },
   { title: 'Static pods', nextCommand: pendingStaticPods },
   { title: 'Clean up', nextCommand: () => 'kubelab down --wipe' },
@@ -92,7 +92,7 @@ export interface PendingStep extends Step {
 /** Returns the step after the last completed one, and any required earlier steps that were skipped. */
 export function findTutorialProgress(facts: ClusterFacts): {
   readonly nextStep: PendingStep | undefined;
-  readonly skipped: PendingStep[];
+  readonly skippedSteps: PendingStep[];
 } {
   const commands = steps.map(({ nextCommand }) => nextCommand(facts));
   const lastDoneNumber = commands.lastIndexOf(undefined) + 1;
@@ -102,6 +102,6 @@ export function findTutorialProgress(facts: ClusterFacts): {
   });
   return {
     nextStep: pendingSteps.find(({ number }) => number > lastDoneNumber),
-    skipped: pendingSteps.filter(({ number, without }) => number < lastDoneNumber && without !== undefined),
+    skippedSteps: pendingSteps.filter(({ number, effectIfSkipped }) => number < lastDoneNumber && effectIfSkipped !== undefined),
   };
 }

@@ -75,7 +75,7 @@ export function buildCheckReport(results: {
     seconds: roundToTenth(seconds),
     operations: {
       answered: recorder.completedCount,
-      unknownFate: recorder.unknown,
+      unknownFate: recorder.unknownCount,
       refused: recorder.refusedCount,
       perSecond: Math.round(recorder.completedCount / seconds),
     },
@@ -83,7 +83,7 @@ export function buildCheckReport(results: {
     checked: {
       register: recorder.registerHistory.length,
       set: recorder.setHistory.length,
-      txn: recorder.txns.length,
+      txn: recorder.txnHistory.length,
       leases: recorder.leases.length,
       watches: recorder.watches.length,
       watchEvents: recorder.watches.reduce((total, watch) => total + watch.events.length, 0),

@@ -60,7 +60,7 @@ interface CheckDependencies {
   readonly tls: TlsMaterial;
   readonly request: CheckRequest;
   readonly seed: number;
-  readonly stop: AbortSignal;
+  readonly stopSignal: AbortSignal;
 }
 
 /**
@@ -93,11 +93,11 @@ export class ConsistencyCheck {
     this.#printProgress(
       `seed ${seed}, ${request.clients} clients, faults: ${request.faults.join(', ') || 'none'}`,
     );
-    const work = new AbortController();
-    const watching = new AbortController();
-    const clients = this.#startClients(work.signal);
-    const watchers = await this.#startWatchers(watching.signal);
-    const engine = await startTemporaryEngine(host.wireContext('kubelab-check-faults'), {
+    const clientsAbort = new AbortController();
+    const watchersAbort = new AbortController();
+    const clients = this.#startClients(clientsAbort.signal);
+    const watchers = await this.#startWatchers(watchersAbort.signal);
+    const engine = await startTemporaryEngine(host.createWireContext('kubelab-check-faults'), {
       components: Object.fromEntries(members.map(({ name, listen }) => [name, listen])),
       supervisor: supervisorAddress,
       tls,
@@ -110,10 +110,10 @@ export class ConsistencyCheck {
     }
     const durationMs = this.#elapsedMs();
     this.#printProgress('all faults are healed; waiting for the clients to finish');
-    work.abort();
+    clientsAbort.abort();
     await Promise.race([Promise.all(clients), this.#world.timers.sleep(settleMs)]);
     await this.#waitForWatches();
-    watching.abort();
+    watchersAbort.abort();
     await Promise.race([Promise.all(watchers), this.#world.timers.sleep(settleMs)]);
     await this.#cleanUp();
     this.#printProgress(`checking ${this.#recorder.revisions.length} responses`);
@@ -138,7 +138,7 @@ export class ConsistencyCheck {
   }
 
   async #injectFaults(engine: TemporaryEngine): Promise<void> {
-    const { request, members, seed, stop } = this.#dependencies;
+    const { request, members, seed, stopSignal } = this.#dependencies;
     const faults = planFaults(createSimulation({ seed }).random, {
       durationMs: request.durationMs,
       kinds: request.faults,
@@ -146,7 +146,7 @@ export class ConsistencyCheck {
     });
     for (const fault of faults) {
       await this.#waitUntil(fault.atMs);
-      if (stop.aborted) return;
+      if (stopSignal.aborted) return;
       await this.#inject(engine, fault);
     }
     await this.#waitUntil(request.durationMs);
@@ -179,8 +179,8 @@ export class ConsistencyCheck {
   }
 
   async #waitUntil(atMs: number): Promise<void> {
-    const { stop } = this.#dependencies;
-    while (this.#elapsedMs() < atMs && !stop.aborted) await this.#world.timers.sleep(pollMs);
+    const { stopSignal } = this.#dependencies;
+    while (this.#elapsedMs() < atMs && !stopSignal.aborted) await this.#world.timers.sleep(pollMs);
   }
 
   #elapsedMs(): number {
@@ -196,7 +196,7 @@ export class ConsistencyCheck {
     const { request, members } = this.#dependencies;
     const recorder = this.#recorder;
     const workload: Workload = { ...workloadDefault, prefix: this.#prefix, thinkMsMax: 6, registers: 4 };
-    const dependencies = { world: this.#world, recorder, workload, stop: () => stop.aborted };
+    const dependencies = { world: this.#world, recorder, workload, shouldStop: () => stop.aborted };
     const startClient = (name: string, pinnedMember?: ComponentSpec) =>
       runClient({ ...dependencies, name, store: this.#connectStore(name, pinnedMember) });
     const startLeaseClient = (name: string) =>
@@ -221,7 +221,7 @@ export class ConsistencyCheck {
    * Starts three kinds of watches: one that stays open, one that is reopened often, and one on a part of the
    * keys. All begin with the first revision of this check.
    */
-  async #startWatchers(stop: AbortSignal): Promise<Promise<void>[]> {
+  async #startWatchers(stopSignal: AbortSignal): Promise<Promise<void>[]> {
     const store = this.#connectStore('first');
     const { header } = await store.range({ key: new TextEncoder().encode(this.#prefix), countOnly: true });
     const dependencies = {
@@ -229,14 +229,14 @@ export class ConsistencyCheck {
       recorder: this.#recorder,
       prefix: this.#prefix,
       startRevision: header.revision + 1,
-      stop,
+      stopSignal,
     };
-    const watcher = (name: string, overrides: { watched?: string; disconnectAfterMsMax?: number }) =>
-      runWatcher({ ...dependencies, watched: this.#prefix, ...overrides, name, store: this.#connectStore(name) });
+    const startWatcher = (name: string, overrides: { watchedPrefix?: string; disconnectAfterMsMax?: number }) =>
+      runWatcher({ ...dependencies, watchedPrefix: this.#prefix, ...overrides, name, store: this.#connectStore(name) });
     return [
-      watcher('watcher-0', {}),
-      watcher('watcher-1', { disconnectAfterMsMax: 2_000 }),
-      watcher('watcher-2', { watched: `${this.#prefix}register/` }),
+      startWatcher('watcher-0', {}),
+      startWatcher('watcher-1', { disconnectAfterMsMax: 2_000 }),
+      startWatcher('watcher-2', { watchedPrefix: `${this.#prefix}register/` }),
     ];
   }
 
@@ -303,7 +303,7 @@ export class ConsistencyCheck {
   #connectStore(name: string, pinnedMember?: ComponentSpec): Store {
     const { host, members, tls } = this.#dependencies;
     const addresses = (pinnedMember === undefined ? members : [pinnedMember]).map((member) => member.listen);
-    const store = connectStore(host.wireContext(`kubelab-check-${name}`), { addresses, tls });
+    const store = connectStore(host.createWireContext(`kubelab-check-${name}`), { addresses, tls });
     this.#stores.push(store);
     return store;
   }

@@ -42,7 +42,7 @@ export class CheckoutFiles {
       if (!(await disk.exists(`${this.#checkout}/${path}`))) await this.write(path, emptyTopologyFile);
     if (this.#shellComposeFiles() !== '') return;
     const fileNames = await disk.list(this.#checkout);
-    const envLines = envTextToAppend(await this.#readOrEmpty('.env'), await this.#separator(), fileNames);
+    const envLines = envTextToAppend(await this.#readOrEmpty('.env'), await this.#readPathSeparator(), fileNames);
     if (envLines === '') return;
     // Appending, unlike replacing, preserves the file's owner, mode and links.
     const file = await disk.open(`${this.#checkout}/.env`, { create: true, mode: 0o644 });
@@ -71,7 +71,7 @@ export class CheckoutFiles {
   async requiredComposeFileValue(): Promise<string | undefined> {
     const composeFiles = this.#shellComposeFiles();
     if (composeFiles === '') return undefined;
-    const separator = await this.#separator();
+    const separator = await this.#readPathSeparator();
     // Takes the checkout's path from the first compose file, which has to be in the checkout because it uses
     // relative paths.
     const folder = /^.*[/\\]/.exec(composeFiles.split(separator)[0] ?? '')?.[0] ?? '';
@@ -90,7 +90,7 @@ export class CheckoutFiles {
     return this.#host.env.KUBELAB_COMPOSE_FILE ?? '';
   }
 
-  async #separator(): Promise<string> {
+  async #readPathSeparator(): Promise<string> {
     const { KUBELAB_COMPOSE_PATH_SEPARATOR: fromShell, KUBELAB_HOST_DIRECTORY: checkout = '' } =
       this.#host.env;
     const fromEnvFile = findEnvSetting(await this.#readOrEmpty('.env'), 'COMPOSE_PATH_SEPARATOR')?.value;

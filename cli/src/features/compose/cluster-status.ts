@@ -12,7 +12,7 @@ import {
   connectSupervisor,
   containersDownAdvice,
   NoSupervisor,
-  supervisorIsDown,
+  supervisorDownAdvice,
   supervisorMethods,
 } from '@kubelab/supervisor/control';
 import { UsageError } from '@kubelab/terminal';
@@ -31,7 +31,7 @@ const supervisorTimeoutMs = 400;
  */
 export async function fetchClusterStatus(host: CommandHost, knownCluster: KnownCluster): Promise<ClusterStatus> {
   const { cluster, tls } = knownCluster;
-  const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
+  const client = connectSupervisor(host.createWireContext('kubelab'), cluster, tls);
   try {
     if (cluster.containers === true) await requireSupervisor(host, knownCluster);
     const supervisorStatus = await client.status();
@@ -47,7 +47,7 @@ export async function fetchClusterStatus(host: CommandHost, knownCluster: KnownC
     const statuses = await queryContainersDirectly(host, knownCluster);
     const isAnyAlive = statuses.some(({ pid, state, mayBeBusy }) => pid !== null || state === 'paused' || mayBeBusy);
     if (!isAnyAlive) throw new UsageError(containersDownAdvice);
-    host.terminal.progress(`warning: ${supervisorIsDown}`);
+    host.terminal.progress(`warning: ${supervisorDownAdvice}`);
     return { ready: statuses.every(({ ready }) => ready), api: apiUrl(cluster), components: statuses };
   } finally {
     await client.close();
@@ -57,7 +57,7 @@ export async function fetchClusterStatus(host: CommandHost, knownCluster: KnownC
 /** Throws NoSupervisor if the supervisor is down or does not respond to a quick probe. */
 async function requireSupervisor(host: CommandHost, knownCluster: KnownCluster): Promise<void> {
   const probeRequest = { head: { name: 'supervisor' }, payload: noBytes };
-  const result = await withQueries(host.wireContext('kubelab'), knownCluster, (queries) =>
+  const result = await withQueries(host.createWireContext('kubelab'), knownCluster, (queries) =>
     queries.query(
       queries.supervisor,
       (client, callOptions) => client.request(supervisorMethods.isDown, probeRequest, callOptions),
@@ -78,7 +78,7 @@ async function queryContainersDirectly(
   host: CommandHost,
   { cluster, tls }: KnownCluster,
 ): Promise<ComponentStatus[]> {
-  const context = host.wireContext('kubelab');
+  const context = host.createWireContext('kubelab');
   const specs = components(cluster);
   if (runsInContainerNetwork(cluster)) {
     const { WatchedContainers } = await import('@kubelab/supervisor/watched-container');

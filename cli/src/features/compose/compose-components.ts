@@ -79,7 +79,7 @@ function instancesSharingNetwork(node: number): Instance[] {
 
 function buildComponentService(layout: ClusterLayout, instance: Instance): ComposeService {
   const { name, index, description } = instance;
-  const { hasDataVolume, capabilities, variables } = description.container;
+  const { hasDataVolume, capabilities, envVariables } = description.container;
   const machineNumber = machineOf(instance);
   const program = layout.topology.own?.[name]?.program;
   const volumes = [`pki-${name}:/pki:ro`, ...(hasDataVolume ? [`${name}:/data`] : [])];
@@ -99,7 +99,7 @@ function buildComponentService(layout: ClusterLayout, instance: Instance): Compo
       volumes,
       cap_add: capabilities,
       ...(program === undefined ? {} : { security_opt: hostMountSecurityOptions }),
-      ...(variables === undefined ? {} : { environment: buildEnvironment(variables) }),
+      ...(envVariables === undefined ? {} : { environment: buildEnvironment(envVariables) }),
       ...(machineNumber === undefined
         ? networkFields(layout.topology, name, fixedIp(netExpression, instance), [instance])
         : fieldsOnMachine(machineNumber, instance, volumes)),

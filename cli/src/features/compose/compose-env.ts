@@ -45,8 +45,8 @@ export function findEnvSetting(text: string, name: string): { value: string; lin
   );
   const lines = text.split(/\r?\n/);
   const line = lines.findLastIndex((candidate) => pattern.test(candidate));
-  const [, doubleQuoted, single, unquoted] = pattern.exec(lines[line] ?? '') ?? [];
-  return line === -1 ? undefined : { value: doubleQuoted ?? single ?? unquoted ?? '', line };
+  const [, doubleQuoted, singleQuoted, unquoted] = pattern.exec(lines[line] ?? '') ?? [];
+  return line === -1 ? undefined : { value: doubleQuoted ?? singleQuoted ?? unquoted ?? '', line };
 }
 
 /**

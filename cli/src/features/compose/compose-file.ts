@@ -2,7 +2,7 @@ import { netExpression } from '@kubelab/supervisor/cluster';
 import { type FileTopology, topologyOfFile } from '@kubelab/supervisor/containers';
 import { buildComponentServices } from './compose-components.js';
 import { profileServices } from './compose-profiles.js';
-import { toolServices } from './compose-tools.js';
+import { buildToolServices } from './compose-tools.js';
 import { type ComposeService, formatServices } from './yaml-text.js';
 
 const fileHeader = `# A kubelab cluster with a container for each component: \`docker compose up --build\`. No container is privileged.
@@ -65,7 +65,7 @@ x-completed: &completed { condition: service_completed_successfully }
 
 /** Returns docker-compose.yml for a cluster of this topology. Its paths are relative to the checkout. */
 export function composeFile(topology: FileTopology): string {
-  const services = [...toolServices(topology), ...buildComponentServices(topologyOfFile(topology)), ...profileServices];
+  const services = [...buildToolServices(topology), ...buildComponentServices(topologyOfFile(topology)), ...profileServices];
   return `${fileHeader}
 ${yamlAnchors}
 services:

@@ -89,7 +89,7 @@ export function machineService(nodeNumber: number, networkFields: ComposeService
  */
 export function fieldsOnMachine(nodeNumber: number, { name, description }: Instance, volumes: readonly string[]) {
   const machineWrapper = [`${scriptsFolder}/on-machine.sh`, lockPathOf(nodeNumber)];
-  const shared = {
+  const commonFields = {
     entrypoint: [...machineWrapper, ...admissionEntrypoint(name)],
     volumes: [...volumes, ...(kindsWithDisks.includes(description.kind) ? ['disks:/disks'] : [])],
     // Compose derives a dependency with `restart: true` from this, so `docker compose restart` waits for the
@@ -99,20 +99,20 @@ export function fieldsOnMachine(nodeNumber: number, { name, description }: Insta
     // too. Otherwise it would refer to the old machine's network and could never start again.
     labels: { 'kubelab.machine': `${runtimeExpression},\${KUBELAB_PORT_PREFIX:-}` },
   };
-  if (description.kind !== 'kubelet') return shared;
+  if (description.kind !== 'kubelet') return commonFields;
   // The variables get a prefix, which kubelet.sh removes. An empty HTTPS_PROXY here would override the proxy
   // in ~/.docker/config.json.
   const proxyNames = proxyVariables.flatMap((variable) => [variable, variable.toLowerCase()]);
   const proxyEntries = proxyNames.map((variable) => [`SHELL_${variable}`, `\${${variable}:-}`]);
   return {
-    ...shared,
+    ...commonFields,
     entrypoint: [
       ...machineWrapper,
       `${scriptsFolder}/kubelet.sh`,
       `${nodesFolder}/${runtimeFileName}`,
       ...admissionEntrypoint(name),
     ],
-    volumes: [...shared.volumes, imagesVolume, `${hostRegistryConfig}:${registryConfig}:ro`],
+    volumes: [...commonFields.volumes, imagesVolume, `${hostRegistryConfig}:${registryConfig}:ro`],
     environment: {
       '<<': '*environment',
       KUBELAB_RUNTIME: runtimeExpression,

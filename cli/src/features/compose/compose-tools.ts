@@ -3,7 +3,7 @@ import {
   defaultPort,
   netExpression,
   portExpression,
-  supervisorContainer,
+  supervisorContainerAddress,
 } from '@kubelab/supervisor/cluster';
 import {
   type FileTopology,
@@ -39,19 +39,19 @@ const userFileCapabilities = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER'];
  * Returns the docker-compose.yml services that run the kubelab CLI instead of a cluster component: set-up,
  * supervisor, kubelab and cli.
  */
-export function toolServices(fileTopology: FileTopology): ComposeService[] {
+export function buildToolServices(fileTopology: FileTopology): ComposeService[] {
   const topology = topologyOfFile(fileTopology);
-  const variables = { [fileTopologyVariable]: serializeTopology(fileTopology) };
+  const topologyEnv = { [fileTopologyVariable]: serializeTopology(fileTopology) };
   return [
-    setUpService(topology, variables),
-    supervisorService(topology, variables),
-    ...buildCliServices(variables),
+    buildSetUpService(topology, topologyEnv),
+    buildSupervisorService(topology, topologyEnv),
+    ...buildCliServices(topologyEnv),
   ];
 }
 
-type Variables = Readonly<Record<string, string>>;
+type EnvVariables = Readonly<Record<string, string>>;
 
-function setUpService(topology: Topology, variables: Variables): ComposeService {
+function buildSetUpService(topology: Topology, topologyEnv: EnvVariables): ComposeService {
   return {
     name: 'set-up',
     comment: [
@@ -64,7 +64,7 @@ function setUpService(topology: Topology, variables: Variables): ComposeService 
       restart: 'no',
       cap_add: userFileCapabilities,
       security_opt: hostMountSecurityOptions,
-      environment: { '<<': '*environment', ...tuningEnvironment, ...variables },
+      environment: { '<<': '*environment', ...tuningEnvironment, ...topologyEnv },
       command: [
         programPathOf('kubelab'),
         '--data=/state',
@@ -98,17 +98,17 @@ function setUpService(topology: Topology, variables: Variables): ComposeService 
 /** Returns a --published flag for each port that users can override with an environment variable. */
 function configurablePortFlags(topology: Topology): string[] {
   return instancesOf(topology).flatMap((instance) =>
-    Object.entries(instance.description.ports).flatMap(([name, { variable }]) => {
+    Object.entries(instance.description.ports).flatMap(([name, { envVariable }]) => {
       const port = localPort(instance, name, defaultPort);
-      return variable === undefined ? [] : [`--published=${port}=${portExpression(port, variable)}`];
+      return envVariable === undefined ? [] : [`--published=${port}=${portExpression(port, envVariable)}`];
     }),
   );
 }
 
 export const identityVolume = (name: string): string => `pki-${name}:/identities/${name}`;
 
-function supervisorService(topology: Topology, variables: Variables): ComposeService {
-  const { host: name, port } = supervisorContainer;
+function buildSupervisorService(topology: Topology, topologyEnv: EnvVariables): ComposeService {
+  const { host: name, port } = supervisorContainerAddress;
   return {
     name,
     comment: [
@@ -132,7 +132,7 @@ function supervisorService(topology: Topology, variables: Variables): ComposeSer
         ...[...instancesOf(topology).map((instance) => instance.name), 'prometheus'].map(identityVolume),
       ],
       // The supervisor reads cluster.json only at its start, so a new topology must make Compose recreate it.
-      environment: { '<<': '*environment', ...variables },
+      environment: { '<<': '*environment', ...topologyEnv },
       hostname: name,
       networks: ['cluster'],
       ports: [`127.0.0.1:${portExpression(port)}:${port}`],
@@ -141,12 +141,12 @@ function supervisorService(topology: Topology, variables: Variables): ComposeSer
   };
 }
 
-function buildCliServices(variables: Variables): ComposeService[] {
+function buildCliServices(topologyEnv: EnvVariables): ComposeService[] {
   const hostFileAccess = { cap_add: userFileCapabilities, security_opt: hostMountSecurityOptions };
   const environment = {
     KUBELAB_PORT_PREFIX: `\${KUBELAB_PORT_PREFIX:-}`,
     [imageStoreVariable]: imageStore,
-    ...variables,
+    ...topologyEnv,
   };
   const volumes = ['state:/state:ro', 'pki-admin:/state/pki:ro', imagesVolume, `${hostDataExpression}:/out`];
   return [

@@ -1,6 +1,6 @@
 // Computes the Docker commands that apply a `kubelab add` or `remove` to a Compose cluster.
 
-import { machineName, supervisorContainer } from '@kubelab/supervisor/cluster';
+import { machineName, supervisorContainerAddress } from '@kubelab/supervisor/cluster';
 import type { InstanceOptions } from '@kubelab/supervisor/containers';
 import { parseInstanceName, machineOf, instanceNamesOnNode } from '@kubelab/topology';
 import type { PendingDockerWork } from './docker-note.js';
@@ -9,7 +9,7 @@ import type { PendingDockerWork } from './docker-note.js';
  * Extends the pending work: services that are only in `newServices` must be started, and services that are only in
  * `oldServices` must be removed.
  */
-export function withDifference(
+export function extendPendingWork(
   pendingWork: PendingDockerWork,
   { oldServices, newServices }: { readonly oldServices: readonly string[]; readonly newServices: readonly string[] },
 ): PendingDockerWork {
@@ -51,11 +51,11 @@ export function dockerCommands({ start, remove }: PendingDockerWork, project: st
   const statefulServices = remove.filter((name) => parseInstanceName(name)?.description.container.hasDataVolume);
   const volumes = project === undefined ? [] : statefulServices.map((name) => `${project}_${name}`);
   // Includes the supervisor, which Compose must recreate to mount a new instance's certificate volume.
-  const starting = start.length === 0 ? [] : [...new Set([supervisorContainer.host, ...start])];
+  const servicesToStart = start.length === 0 ? [] : [...new Set([supervisorContainerAddress.host, ...start])];
   const commands = [
     ['compose rm --stop --force', remove],
     ['volume rm --force', volumes],
-    ['compose up --detach --no-deps', starting],
+    ['compose up --detach --no-deps', servicesToStart],
   ] as const;
   return commands.flatMap(([command, names]) =>
     names.length === 0 ? [] : [`${command} ${names.join(' ')}`],

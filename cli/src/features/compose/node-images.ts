@@ -25,7 +25,7 @@ export async function withNodeImages<T>(
   knownCluster: KnownCluster,
   work: (images: ImageManager) => Promise<T>,
 ): Promise<T> {
-  const context = host.wireContext('kubelab');
+  const context = host.createWireContext('kubelab');
   const clients = components(knownCluster.cluster)
     .filter(({ kind }) => kind === 'kubelet')
     .map(({ name, listen }) =>
@@ -78,7 +78,7 @@ async function sendFile(stream: WireStream, file: ImageFile, entryPath: string):
       for (let offset = 0; offset < chunk.length; offset += chunkBytesMax) {
         // The kubelet may respond and close the stream before the whole file is sent.
         if (!stream.send({ head: {}, payload: chunk.subarray(offset, offset + chunkBytesMax) })) return;
-        await stream.writable();
+        await stream.waitUntilWritable();
       }
     stream.send({ head: { end: true }, payload: noBytes });
   } catch (error) {

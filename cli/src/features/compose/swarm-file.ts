@@ -1,6 +1,6 @@
 import { swarmContainers, swarmPrefixLength } from '@kubelab/supervisor/containers';
 import type { Topology } from '@kubelab/topology';
-import { keyFilesOf, secretName, swarmServices, volumeOwner } from './swarm-services.js';
+import { keyFilesOf, secretName, buildSwarmServices, volumeOwner } from './swarm-services.js';
 import { formatServices } from './yaml-text.js';
 
 const fileHeader = `# A kubelab cluster as a Swarm stack on three machines, any one of which may fail. docs/tasks/swarm.md is the guide.
@@ -70,7 +70,7 @@ export function swarmFile(topology: Topology): string {
   const secrets = [...new Set(containers.flatMap(keyFilesOf))].map(secretName);
   return `${fileHeader}
 services:
-${formatServices(swarmServices(topology))}networks:
+${formatServices(buildSwarmServices(topology))}networks:
   cluster:
     driver: overlay
     ipam:

@@ -21,7 +21,7 @@ const versionPath = `/pki/${versionFile}`;
  * The key file and flags for signing certificates. The stack omits them, because the CA key is not uploaded
  * to Swarm.
  */
-const withheld = { file: 'ca.key', flags: /^cluster-signing-/ };
+const caSigning = { file: 'ca.key', flags: /^cluster-signing-/ };
 
 const settings = {
   ...tuningExpressions,
@@ -30,12 +30,12 @@ const settings = {
 };
 
 /** Returns the services of the generated Docker Swarm stack, deploy/swarm/stack.yml. */
-export function swarmServices(topology: Topology): ComposeService[] {
+export function buildSwarmServices(topology: Topology): ComposeService[] {
   const layout = containerDeployment(
     { ...topology, kubernetesVersion: versionPath },
     { containerIp: () => ipPlaceholder, nodeIp: () => ipPlaceholder, settings },
   );
-  return swarmContainers(topology).map((container) => serviceOf(layout, container));
+  return swarmContainers(topology).map((container) => buildService(layout, container));
 }
 
 /** Returns the files of the folder `pki` that a container needs. */
@@ -46,7 +46,7 @@ export function keyFilesOf({ components }: SwarmContainer): string[] {
     `${name}.key`,
     ...(description.identity.sharedKeys ?? []),
   ]);
-  return [...new Set(files), versionFile].filter((file) => file !== withheld.file);
+  return [...new Set(files), versionFile].filter((file) => file !== caSigning.file);
 }
 
 /** deploy/swarm/secrets.sh creates the secrets with these names. */
@@ -59,7 +59,7 @@ export function volumeOwner({ name, components }: SwarmContainer): Instance | un
   return owner;
 }
 
-function serviceOf(layout: ClusterLayout, container: SwarmContainer): ComposeService {
+function buildService(layout: ClusterLayout, container: SwarmContainer): ComposeService {
   const { name, machine, components } = container;
   const [mainComponent] = components;
   const command = components.flatMap((instance) => ['--', ...commandOf(layout, instance)]).slice(1);
@@ -75,10 +75,10 @@ function serviceOf(layout: ClusterLayout, container: SwarmContainer): ComposeSer
       '<<': '*component',
       entrypoint: needsRunScript ? ['deploy/swarm/run.sh'] : undefined,
       command,
-      cap_add: unlessEmpty([...new Set(capabilities)]),
+      cap_add: undefinedIfEmpty([...new Set(capabilities)]),
       secrets: keyFilesOf(container).map((file) => ({ source: secretName(file), target: `/pki/${file}` })),
       volumes: owner && [`${owner.name}:/data`],
-      ports: unlessEmpty(components.flatMap(publishedPorts)),
+      ports: undefinedIfEmpty(components.flatMap(publishedPorts)),
       healthcheck: { '<<': '*health', test: ['CMD', 'deploy/healthy.sh', mainComponent.name, 'running'] },
       deploy: { '<<': '*deploy', placement: { constraints: [`node.labels.kubelab == ${machine}`] } },
     },
@@ -93,7 +93,7 @@ function commentOf({ components }: SwarmContainer): string[] {
 
 function commandOf(layout: ClusterLayout, instance: Instance): string[] {
   const flags = flagsOf(layout, instance)
-    .filter(([flag]) => !withheld.flags.test(flag))
+    .filter(([flag]) => !caSigning.flags.test(flag))
     .map(([flag, value]) => (value === true ? `--${flag}` : `--${flag}=${value}`));
   return [programPathOf(instance.description.kind), ...flags];
 }
@@ -105,13 +105,13 @@ function commandOf(layout: ClusterLayout, instance: Instance): string[] {
 function publishedPorts(instance: Instance): object[] {
   return Object.entries(instance.description.ports)
     .filter(([, { isExposed }]) => isExposed)
-    .map(([name, { container, variable }]) => {
+    .map(([name, { container, envVariable }]) => {
       const port = localPort({ ...instance, index: 0 }, name, defaultPort);
-      const published = variable === undefined ? port : `\${${variable}:-${port}}`;
+      const published = envVariable === undefined ? port : `\${${envVariable}:-${port}}`;
       return { target: container, published, mode: 'host' };
     });
 }
 
-function unlessEmpty<Item>(items: readonly Item[]): readonly Item[] | undefined {
+function undefinedIfEmpty<Item>(items: readonly Item[]): readonly Item[] | undefined {
   return items.length === 0 ? undefined : items;
 }

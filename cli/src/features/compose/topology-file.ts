@@ -48,7 +48,7 @@ export function parseTopologyServices(baseTopology: FileTopology, text: string):
  * lists the services of the previous topology file. docs/design/decisions/0005-shapes-in-compose.md has the
  * reasons.
  */
-export function topologyFile(baseTopology: FileTopology, cluster: InstanceOptions, previousServices: TopologyServices): string {
+export function generateTopologyFile(baseTopology: FileTopology, cluster: InstanceOptions, previousServices: TopologyServices): string {
   const initialInstances = asInitialInstances(cluster);
   const topology = topologyOfFile({ ...initialInstances, nodePorts: baseTopology.nodePorts });
   const baseServices = new Map(buildComponentServices(topologyOfFile(baseTopology)).map((service) => [service.name, service]));

@@ -12,7 +12,7 @@ export interface ComposeService {
 }
 
 /** Lists and maps up to this length are written on one line. */
-const shortMax = 90;
+const inlineLengthMax = 90;
 
 /** Returns the text below `services:`, with an empty line after each service. */
 export function formatServices(services: readonly ComposeService[]): string {
@@ -33,5 +33,5 @@ function yamlText(value: unknown): string {
 
 function fitsOnOneLine(value: unknown): boolean {
   const text = JSON.stringify(value);
-  return text.length <= shortMax && !text.includes('"<<"');
+  return text.length <= inlineLengthMax && !text.includes('"<<"');
 }

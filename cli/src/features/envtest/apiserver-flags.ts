@@ -9,7 +9,7 @@ import {
   readTokenFlags,
 } from '@kubelab/apiserver';
 import { parseFlags } from '@kubelab/component';
-import { serviceAccountKeys } from '@kubelab/pki/tokens';
+import { parseServiceAccountKeys } from '@kubelab/pki/tokens';
 import { UsageError } from '@kubelab/terminal';
 import { parsePortRange } from '@kubelab/topology';
 import { readPemFile, type TlsMaterial, type World } from '@kubelab/world';
@@ -19,7 +19,7 @@ import type { ApiserverFlag, Warn } from './contract.js';
 import type { GoFlags } from './go-flags.js';
 
 type Flags = GoFlags<ApiserverFlag>;
-type Tokens = NonNullable<ApiserverConfig['tokens']>;
+type TokenConfig = NonNullable<ApiserverConfig['tokens']>;
 
 const loopback = '127.0.0.1';
 const tolerationSecondsDefault = 300;
@@ -27,7 +27,7 @@ const tolerationSecondsDefault = 300;
 export interface ApiserverSettings {
   readonly config: Partial<ApiserverConfig> &
     Pick<ApiserverConfig, 'secureListen' | 'advertise' | 'serviceCidr' | 'defaultTolerationSeconds'> & {
-      readonly tokens: Tokens;
+      readonly tokens: TokenConfig;
     };
   readonly certificate: Pick<TlsMaterial, 'certPem' | 'keyPem'>;
   /** Empty without `--client-ca-file`. */
@@ -41,14 +41,14 @@ export interface ApiserverSettings {
  * files that they refer to. The etcd connection flags are handled in store.adapter.ts.
  */
 export async function readApiserverFlags(world: World, flags: Flags, warn: Warn): Promise<ApiserverSettings> {
-  const port = flags.wholeNumber('secure-port', 6443);
+  const port = flags.getInteger('secure-port', 6443);
   if (port < 1 || port > 65_535) throw flags.invalidValueError('secure-port', 'from 1 to 65535');
   const range = parsePortRange(flags.getString('service-node-port-range', '30000-32767'));
   if (range === undefined) throw flags.invalidValueError('service-node-port-range', 'a range like 30000-32767');
   const advertiseAddress = flags.getString('advertise-address', loopback);
   if (!/^\d+(\.\d+){3}$/.test(advertiseAddress) || advertiseAddress.split('.').some((part) => Number(part) > 255))
     throw flags.invalidValueError('advertise-address', 'an IPv4 address');
-  const verbosity = flags.wholeNumber('v', 0);
+  const verbosity = flags.getInteger('v', 0);
   const clientCaFile = flags.getString('client-ca-file');
   return {
     config: {
@@ -58,13 +58,13 @@ export async function readApiserverFlags(world: World, flags: Flags, warn: Warn)
       nodePorts: { preferred: [], reserved: [], range },
       compactionIntervalMs: readCompactionInterval(flags.getString('etcd-compaction-interval', '5m0s')),
       authorizationModes: readAuthorizationModes(flags),
-      defaultTolerationSeconds: flags.wholeNumber(
+      defaultTolerationSeconds: flags.getInteger(
         'default-not-ready-toleration-seconds',
         tolerationSecondsDefault,
       ),
       admission: {
         plugins: readPlugins(flags, warn),
-        unreachableTolerationSeconds: flags.wholeNumber(
+        unreachableTolerationSeconds: flags.getInteger(
           'default-unreachable-toleration-seconds',
           tolerationSecondsDefault,
         ),
@@ -128,7 +128,7 @@ async function readCertificate(world: World, flags: Flags): Promise<ApiserverSet
  * Reads the service account and static token flags. Unlike kubelab's native flags, kube-apiserver's flags
  * allow several key files, and an issuer that is not a URL.
  */
-async function readTokenConfig(world: World, flags: Flags, warn: Warn): Promise<Tokens> {
+async function readTokenConfig(world: World, flags: Flags, warn: Warn): Promise<TokenConfig> {
   const tokenFile = flags.getString('token-auth-file');
   const defaults = await readTokenFlags(world, {
     tokenFile,
@@ -145,7 +145,7 @@ async function readTokenConfig(world: World, flags: Flags, warn: Warn): Promise<
     flags.getAll('service-account-key-file').map((path) => readPem(world, path, 'key')),
   );
   return {
-    keys: serviceAccountKeys(signingKey, publicKeys.join('\n')),
+    keys: parseServiceAccountKeys(signingKey, publicKeys.join('\n')),
     issuer,
     audiences: audiences.length > 0 ? audiences : [issuer],
     staticTokens: defaults.staticTokens,

@@ -39,31 +39,31 @@ export async function startKubeApiserver(
     {
       policyFile: flags.getString('audit-policy-file'),
       logPath: flags.getString('audit-log-path'),
-      maxSizeMiB: flags.wholeNumber('audit-log-maxsize', 0),
-      maxBackups: flags.wholeNumber('audit-log-maxbackup', 0),
-      maxAgeDays: flags.wholeNumber('audit-log-maxage', 0),
+      maxSizeMiB: flags.getInteger('audit-log-maxsize', 0),
+      maxBackups: flags.getInteger('audit-log-maxbackup', 0),
+      maxAgeDays: flags.getInteger('audit-log-maxage', 0),
     },
     print ?? writeLog,
   );
   const dependencies: ApiserverDependencies = {
     settings: { ...settings, config: { ...settings.config, audit } },
     writeLog,
-    serveSecure: (options) => serveWhenReady(starting, settings)(options),
+    serveSecure: (options) => serveWhenReady(startup, settings)(options),
     openStore: (componentWorld, config) => openEnvtestStore(componentWorld, config, flags),
   };
-  const starting: Promise<Server> = Object.values(components).some(Boolean)
+  const startup: Promise<Server> = Object.values(components).some(Boolean)
     ? startWithComponents({ ...components, kubernetesVersion: version }, dependencies)
     : startStandaloneApiserver({ ...world, kubernetesVersion }, dependencies);
-  return starting;
+  return startup;
 }
 
 async function startWithComponents(
   components: StartOptions,
   dependencies: ApiserverDependencies,
 ): Promise<Server> {
-  const { startAdaptedCluster } = await import('kubelab/adapted-cluster');
+  const { startClusterWithOverrides } = await import('kubelab/adapted-cluster');
   const { config, logLevel, certificate, clientCaPem } = dependencies.settings;
-  return startAdaptedCluster(
+  return startClusterWithOverrides(
     { ...components, logLevel, readyTimeoutMs, port: config.secureListen.port },
     {
       tokenKeys: config.tokens.keys,
@@ -85,12 +85,12 @@ async function startWithComponents(
  * Delays all requests until every component is ready, because envtest starts the tests as soon as `/healthz`
  * responds.
  */
-function serveWhenReady(starting: Promise<unknown>, settings: ApiserverSettings): typeof serveHttps {
+function serveWhenReady(startup: Promise<unknown>, settings: ApiserverSettings): typeof serveHttps {
   return (options) =>
     serveHttps({
       ...options,
       authenticate: async (credentials) => {
-        await starting;
+        await startup;
         const user = await options.authenticate(credentials);
         return user?.name === 'system:anonymous' && !settings.allowsAnonymous ? undefined : user;
       },

@@ -32,12 +32,12 @@ export async function writeAssets(
   await readEnvtestVariables(host.env);
   const commandFor = (name: string) => [host.node, join(host.root, 'dist', `${name}.mjs`)];
   const kubectlPath = await findInstalledKubectl(host);
-  const version = kubernetesVersion === undefined ? [] : [`--kubernetes-version=${kubernetesVersion}`];
+  const versionArgs = kubernetesVersion === undefined ? [] : [`--kubernetes-version=${kubernetesVersion}`];
   const scripts = Object.entries({
     etcd: helpScript(host, 'etcd', etcdFlags) + execLine(commandFor('envtest-etcd')),
     'kube-apiserver':
       helpScript(host, 'kube-apiserver', apiserverFlags) +
-      execLine([...commandFor('envtest-apiserver'), ...version]),
+      execLine([...commandFor('envtest-apiserver'), ...versionArgs]),
     // Unsets npm's INIT_CWD, so that kubelab resolves paths from the suite's folder.
     kubectl: `unset INIT_CWD\n${execLine(kubectlPath === undefined ? [...commandFor('kubelab'), 'envtest-kubectl'] : [kubectlPath])}`,
   });

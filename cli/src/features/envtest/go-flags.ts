@@ -15,9 +15,9 @@ export class GoFlags<Name extends string> {
     for (let arg = remainingArgs.shift(); arg !== undefined; arg = remainingArgs.shift()) {
       // envtest's flag templates may expand to empty arguments.
       if (arg === '') continue;
-      const [, spelled, inlineValue] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
-      if (spelled === undefined) throw new UsageError(`'${arg}' is not a flag`, 2);
-      const name = spelled.replaceAll('_', '-');
+      const [, rawName, inlineValue] = /^--?([^=]+)(?:=(.*))?$/s.exec(arg) ?? [];
+      if (rawName === undefined) throw new UsageError(`'${arg}' is not a flag`, 2);
+      const name = rawName.replaceAll('_', '-');
       const flag = flags.get(name);
       const takeNextValue = () => (remainingArgs[0]?.startsWith('-') === false ? remainingArgs.shift() : undefined);
       const value = inlineValue ?? (flag?.isBoolean === true ? 'true' : takeNextValue());
@@ -53,7 +53,7 @@ export class GoFlags<Name extends string> {
     return /^[1t]/i.test(text);
   }
 
-  wholeNumber(name: Name, fallback: number): number {
+  getInteger(name: Name, fallback: number): number {
     const text = this.getString(name, String(fallback));
     if (!/^\d{1,15}$/.test(text)) throw this.invalidValueError(name, 'a whole number');
     return Number(text);

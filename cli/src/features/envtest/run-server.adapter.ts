@@ -1,4 +1,4 @@
-import { terminalLine, UsageError } from '@kubelab/terminal';
+import { renderLine, UsageError } from '@kubelab/terminal';
 import { messageOf } from '@kubelab/world/helpers';
 import { terminationSignals } from '../../host/signals.adapter.js';
 import type { Server, Warn } from './contract.js';
@@ -12,7 +12,7 @@ const stopTimeoutMs = 30_000;
  * arrives or the parent process exits, because a Go test that panics or times out does not stop its servers.
  */
 export async function runServer(name: string, startServer: (warn: Warn) => Promise<Server>): Promise<void> {
-  const print = (line: string) => void process.stderr.write(`${name} (kubelab): ${terminalLine(line)}\n`);
+  const print = (line: string) => void process.stderr.write(`${name} (kubelab): ${renderLine(line)}\n`);
   const parentPid = process.ppid;
   const stopRequested = new Promise<unknown>((resolve) => {
     for (const signal of terminationSignals) process.on(signal, resolve);

@@ -35,10 +35,10 @@ async function readControllers(text: string): Promise<Pick<Components, 'controll
   const { controllers } = await import('@kubelab/controller-manager');
   const validNames = ['scheduler', ...controllers.map(({ name }) => name)].sort();
   const requestedNames = text.split(',').map((name) => name.trim());
-  const unknown = requestedNames.find((name) => !validNames.includes(name));
-  if (unknown !== undefined)
+  const unknownName = requestedNames.find((name) => !validNames.includes(name));
+  if (unknownName !== undefined)
     throw new UsageError(
-      `KUBELAB_ENVTEST_CONTROLLERS has '${unknown}'; it takes all, none, or a list of: ${validNames.join(', ')}`,
+      `KUBELAB_ENVTEST_CONTROLLERS has '${unknownName}'; it takes all, none, or a list of: ${validNames.join(', ')}`,
       2,
     );
   return {

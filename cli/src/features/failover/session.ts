@@ -35,7 +35,7 @@ export function isSetupError(error: unknown): error is Error {
 }
 
 /** Returns a copy of the session that ignores Ctrl-C, for cleanup that must always run. */
-export function uninterruptible(session: Session): Session {
+export function withoutInterrupts(session: Session): Session {
   return { ...session, signal: new AbortController().signal };
 }
 
@@ -49,13 +49,13 @@ export async function pollUntilClear(
   timeoutMs = session.test.timeoutMs,
 ): Promise<string | undefined> {
   const { clock, timers } = session.host.world;
-  const startedMs = clock.monotonicMs();
-  let lastNoticeAtMs = startedMs;
+  const startedAtMs = clock.monotonicMs();
+  let lastNoticeAtMs = startedAtMs;
   for (;;) {
     session.signal.throwIfAborted();
     const obstacle = await findObstacle().catch(describeUnavailable);
     const nowMs = clock.monotonicMs();
-    if (obstacle === undefined || nowMs - startedMs >= timeoutMs) return obstacle;
+    if (obstacle === undefined || nowMs - startedAtMs >= timeoutMs) return obstacle;
     if (nowMs - lastNoticeAtMs >= noticeIntervalMs) {
       session.progress(`waiting: ${obstacle}`);
       lastNoticeAtMs = nowMs;

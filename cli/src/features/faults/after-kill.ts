@@ -58,7 +58,7 @@ export async function prepareReport(
           if (condition(recovery) || elapsedMs() > waitMaxMs) return recovery;
         }
       };
-      if (expectsSuccessor) await pollUntil(({ succession }) => succession !== undefined);
+      if (expectsSuccessor) await pollUntil(({ takeoverLine }) => takeoverLine !== undefined);
       // Keeps probing for a moment, so that writes to the new leader are measured too.
       if (probe !== undefined) await world.timers.sleep(extraProbeMs);
       writes ??= await probe?.stop();
@@ -80,7 +80,7 @@ export async function prepareReport(
               ),
             historyTimeout,
           ).catch(ignoreNoHistory);
-    const { succession, restartLine: back, source } =
+    const { takeoverLine: succession, restartLine: back, sourceLine } =
       recordedRecovery ?? (await observeRecovery(createStatusReader(supervisor, victim, elapsedMs)));
     return [
       ...(expectsSuccessor ? [succession ?? `no ${victim.kind} took over within ${waitMaxMs / 1_000} s`] : []),
@@ -89,7 +89,7 @@ export async function prepareReport(
         ? `${victim.name} is not ready after ${waitMaxMs / 1_000} s; 'kubelab status' shows its state`
         : `${back}: there is nothing to repair`,
       (victim.kind === 'history' ? await findKillIncident(host, dataDirectory, victim.name) : undefined) ??
-        source,
+        sourceLine,
     ];
   };
 }
@@ -129,7 +129,7 @@ async function startProbe(
   { tls }: KnownCluster,
   members: readonly ComponentSpec[],
 ): Promise<{ stop(): Promise<ProbedWrites> } | undefined> {
-  const store = connectStore(host.wireContext('kubelab-kill'), {
+  const store = connectStore(host.createWireContext('kubelab-kill'), {
     addresses: members.map(({ listen }) => listen),
     tls,
   });

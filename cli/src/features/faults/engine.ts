@@ -33,7 +33,7 @@ export async function withEngine<T>(
   work: (client: WireClient) => Promise<T>,
 ): Promise<T> {
   const { address, tls } = await resolveEngineAccess(host, dataDirectory, options);
-  const client = dialComponent(host.wireContext('kubelab'), { name: 'chaos-0', listen: address }, tls);
+  const client = dialComponent(host.createWireContext('kubelab'), { name: 'chaos-0', listen: address }, tls);
   try {
     return await work(client);
   } catch (error) {
@@ -51,7 +51,7 @@ async function resolveEngineAccess(
   { engine, kubeconfig }: EngineOptions,
 ): Promise<{ readonly address: Address; readonly tls: TlsMaterial }> {
   if (kubeconfig !== undefined && engine !== undefined)
-    return { address: engine, tls: await tlsOfKubeconfig(host, kubeconfig) };
+    return { address: engine, tls: await readKubeconfigTls(host, kubeconfig) };
   if (kubeconfig !== undefined || engine !== undefined)
     throw new UsageError('--engine and --kubeconfig must be used together', 2);
   const { cluster, tls } = await clusterOf(host, dataDirectory);
@@ -62,7 +62,7 @@ async function resolveEngineAccess(
 }
 
 /** Reads the admin's client certificate from a kubeconfig written by `kubelab set-up-containers`. */
-async function tlsOfKubeconfig(host: CommandHost, file: string): Promise<TlsMaterial> {
+async function readKubeconfigTls(host: CommandHost, file: string): Promise<TlsMaterial> {
   const path = host.resolvePath(file);
   const config = parseUserFile(path, await readUserBytes(host.world.disk, path), parseFirstDocument);
   const firstEntry = (listName: string, sectionName: string): Readonly<Record<string, unknown>> => {

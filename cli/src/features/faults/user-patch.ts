@@ -36,7 +36,7 @@ export function patchAsUser(
   { kubeconfig }: EngineOptions,
 ): ExerciseCaller['patch'] {
   const connect = async () => {
-    const context = host.wireContext('kubelab');
+    const context = host.createWireContext('kubelab');
     if (kubeconfig === undefined) return connectApi(context, await clusterOf(host, dataDirectory));
     const { connectKubeconfig } = await import('@kubelab/client/https');
     const options = { path: host.resolvePath(kubeconfig), userAgent: 'kubelab' };

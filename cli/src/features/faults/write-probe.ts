@@ -60,9 +60,9 @@ export class WriteProbe {
 
   async #isLastWriteLost(): Promise<boolean | undefined> {
     try {
-      const [stored] = (await this.#store.range({ key })).kvs;
+      const [storedEntry] = (await this.#store.range({ key })).kvs;
       await this.#store.txn({ compare: [], success: [{ type: 'deleteRange', key }], failure: [] });
-      return Number(Buffer.from(stored?.value ?? []).toString()) < this.#lastAcknowledgedValue;
+      return Number(Buffer.from(storedEntry?.value ?? []).toString()) < this.#lastAcknowledgedValue;
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
       return undefined;

@@ -20,12 +20,12 @@ export async function waitForIncident(host: Host, history: HistoryClient): Promi
   host.terminal.progress('waiting for the next failure; press Ctrl-C to stop');
   const latestIncident = existingIncidents.at(-1);
   const knownIds = new Set(existingIncidents.map(({ id }) => id));
-  const warn = createStalenessWarner(host);
+  const warnIfStale = createStalenessWarner(host);
   for (;;) {
     const { incidents, freshness } = await queryAfterPause<IncidentList>(host, history, 'incidents', {
       sinceMs: latestIncident?.lastMs,
     });
-    warn(freshness);
+    warnIfStale(freshness);
     const next = incidents.find(({ id, state }) => !knownIds.has(id) || state === 'ongoing');
     if (next !== undefined) return next.id;
   }
@@ -44,20 +44,20 @@ export async function followIncident(
   const shownSteps: IncidentStep[] = [];
   // The main causal chain is not known while the incident is ongoing, because each step can change it.
   const isMainChainKnown = initialIncident.state !== 'ongoing';
-  const warn = createStalenessWarner(host);
+  const warnIfStale = createStalenessWarner(host);
   for (
     let incident = initialIncident;
     ;
     incident = await queryAfterPause(host, history, 'incident', { id: initialIncident.id })
   ) {
     const displayNumbers = new Map<number, number>();
-    const unmatched = new Set(shownSteps);
+    const unmatchedSteps = new Set(shownSteps);
     for (const row of timelineRows(incident, { all: true })) {
-      const shownStep = shownSteps.find((step) => unmatched.has(step) && isSameStep(step, row.step));
+      const shownStep = shownSteps.find((step) => unmatchedSteps.has(step) && isSameStep(step, row.step));
       const number = shownStep?.number ?? shownSteps.length + 1;
       displayNumbers.set(row.step.number, number);
       if (shownStep !== undefined) {
-        unmatched.delete(shownStep);
+        unmatchedSteps.delete(shownStep);
         continue;
       }
       shownSteps.push({ ...row.step, number });
@@ -68,7 +68,7 @@ export async function followIncident(
       show({ ...row, step: { ...row.step, number, causes, isMain: isMainChainKnown && row.step.isMain } });
     }
     if (incident.state !== 'ongoing') return incident;
-    warn(incident.freshness);
+    warnIfStale(incident.freshness);
   }
 }
 

@@ -5,7 +5,7 @@ import {
   type QueryHistory,
   referenceText,
   formatSeconds,
-  successionText,
+  takeoverText,
 } from '@kubelab/history/incident-handover';
 import { dateText, spanText } from '@kubelab/history/incident-words';
 import type { Incident, IncidentList, IncidentStep } from '@kubelab/history/incidents';
@@ -13,7 +13,7 @@ import { componentOf } from '@kubelab/history/timeline';
 import { restartText } from './recovery.js';
 
 /** Only this many of the latest incidents are searched for a kill. */
-const searchedMax = 20;
+const searchedIncidentsMax = 20;
 
 /**
  * A failover report for `kubelab kill`. A kill is not a chaos fault, so it has no fault id, and most
@@ -30,7 +30,7 @@ export async function latestKillReport(
 ): Promise<KillReport | undefined> {
   const { incidents } = await queryHistory<IncidentList>('incidents', { sinceMs: afterMs });
   let latestKill: { incident: Incident; kill: IncidentStep } | undefined;
-  for (const { id, lastMs } of incidents.toSorted((a, b) => b.lastMs - a.lastMs).slice(0, searchedMax)) {
+  for (const { id, lastMs } of incidents.toSorted((a, b) => b.lastMs - a.lastMs).slice(0, searchedIncidentsMax)) {
     const latestSoFarMs = latestKill?.kill.timeMs ?? afterMs;
     if (lastMs <= latestSoFarMs) break;
     const incident = await queryHistory<Incident>('incident', { id });
@@ -49,10 +49,10 @@ function buildKillReport(incident: Incident, kill: IncidentStep): KillReport {
     const exitStep = exitSteps.find(({ causes }) => causes.some(({ step }) => step === kill.number));
     return exitStep === undefined ? [] : [findHandover(incident, exitStep)];
   });
-  const takeovers = [...new Set(handovers.flatMap(({ succession }) => succession ?? []))];
+  const takeovers = [...new Set(handovers.flatMap(({ takeoverStep }) => takeoverStep ?? []))];
   const election = takeovers.find(({ kind }) => kind === 'raft.elected');
   const leaderlessMs = election === undefined ? null : Math.round(election.timeMs - kill.timeMs);
-  const victims = handovers.map(({ victim }) => ` ${victim}`).join(' and');
+  const victims = handovers.map(({ exitedInstance }) => ` ${exitedInstance}`).join(' and');
   return {
     faultId: null,
     incidentId: incident.id,
@@ -67,9 +67,9 @@ function buildKillReport(incident: Incident, kill: IncidentStep): KillReport {
     text: [
       `kill${victims} (a command, ${dateText(kill.timeMs)})`,
       ...(leaderlessMs === null ? [] : [`without a leader for ${spanText(leaderlessMs)}`]),
-      ...takeovers.map((step) => successionText(step, kill.timeMs)),
-      ...handovers.flatMap(({ victim, readyStep }) =>
-        readyStep ? [restartText(victim, formatSeconds(readyStep.timeMs - kill.timeMs))] : [],
+      ...takeovers.map((step) => takeoverText(step, kill.timeMs)),
+      ...handovers.flatMap(({ exitedInstance, readyStep }) =>
+        readyStep ? [restartText(exitedInstance, formatSeconds(readyStep.timeMs - kill.timeMs))] : [],
       ),
       ...incident.open.map((text) => `still open: ${text}`),
       "writes, watches and requests are only measured for faults from 'kubelab chaos inject'",

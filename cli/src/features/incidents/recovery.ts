@@ -5,7 +5,7 @@ import {
   type QueryHistory,
   referenceText,
   formatSeconds,
-  successionText,
+  takeoverText,
 } from '@kubelab/history/incident-handover';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { NoHistoryError } from '../../cluster/history-client.js';
@@ -16,11 +16,11 @@ const recordTimeoutMs = 5_000;
 /** The lines that `kubelab kill` prints about the recovery. Each is absent until its event has happened. */
 export interface Recovery {
   /** Says which instance took over the killed component's role. */
-  readonly succession?: string | undefined;
+  readonly takeoverLine?: string | undefined;
   /** Says when the killed component was ready again. */
   readonly restartLine?: string | undefined;
   /** Names the incident, or says why there is none. */
-  readonly source: string;
+  readonly sourceLine: string;
 }
 
 export type RecoveryReader = () => Promise<Recovery>;
@@ -49,14 +49,14 @@ export function createIncidentReader(
     const exitStep = incident && exitStepsOf(incident, victim).find(({ timeMs }) => timeMs > previousExitAtMs);
     if (incident === undefined || exitStep === undefined) {
       if (elapsedMs() > recordTimeoutMs) throw new NoHistoryError('history-0 has not recorded the kill');
-      return { source: 'history-0 has not recorded the kill yet' };
+      return { sourceLine: 'history-0 has not recorded the kill yet' };
     }
     if (incident.isStale) throw new NoHistoryError('history-0 cannot store new steps');
-    const { fromMs, succession, readyStep } = findHandover(incident, exitStep);
+    const { fromMs, takeoverStep, readyStep } = findHandover(incident, exitStep);
     return {
-      succession: succession && successionText(succession, fromMs),
+      takeoverLine: takeoverStep && takeoverText(takeoverStep, fromMs),
       restartLine: readyStep && restartText(victim, formatSeconds(readyStep.timeMs - fromMs)),
-      source: referenceText(incident),
+      sourceLine: referenceText(incident),
     };
   };
 }
@@ -69,20 +69,20 @@ export function createStatusReader(
 ): RecoveryReader {
   const isNotKilledProcess = ({ name, pid, startTime }: ComponentStatus) =>
     name !== victim.name || (pid !== null && (pid !== victim.pid || startTime !== victim.startTime));
-  let succession: string | undefined;
+  let takeoverLine: string | undefined;
   let restartLine: string | undefined;
   return async () => {
     const { components } = await supervisor.status();
-    const source = components.some(({ kind }) => kind === 'history')
+    const sourceLine = components.some(({ kind }) => kind === 'history')
       ? "history-0 could not report the exact times; 'kubelab status' shows its state"
       : 'these times come from polling the components';
     const otherProcesses = components.filter(isNotKilledProcess);
     const elapsedText = `at most ${formatSeconds(elapsedMs())}`;
     const successor = otherProcesses.find(({ kind, role }) => kind === victim.kind && role === victim.role);
     const verb = victim.role === 'leader' ? 'leads' : 'is active';
-    if (successor !== undefined) succession ??= `${successor.name} ${verb} after ${elapsedText}`;
+    if (successor !== undefined) takeoverLine ??= `${successor.name} ${verb} after ${elapsedText}`;
     if (otherProcesses.some(({ name, ready }) => name === victim.name && ready))
       restartLine ??= restartText(victim.name, elapsedText);
-    return { succession, restartLine, source };
+    return { takeoverLine, restartLine, sourceLine };
   };
 }

@@ -27,7 +27,7 @@ export interface BootstrapToken {
 
 export const clusterInfo = { namespace: 'kube-public', name: 'cluster-info' } as const;
 
-export function tokenSecret({ id, secret, expiresAtMs }: BootstrapToken): KubeObject {
+export function buildTokenSecret({ id, secret, expiresAtMs }: BootstrapToken): KubeObject {
   return {
     apiVersion: 'v1',
     kind: 'Secret',
@@ -48,7 +48,7 @@ export function tokenSecret({ id, secret, expiresAtMs }: BootstrapToken): KubeOb
 /**
  * The objects that are derived from the cluster's addresses. Every `kubelab join-command` overwrites them.
  */
-export function derivedObjects(network: JoinNetwork, caPem: string, versioned: Versioned): KubeObject[] {
+export function derivedObjects(network: JoinNetwork, caPem: string, versionOptions: Versioned): KubeObject[] {
   const cluster = {
     server: `https://${network.endpoint}`,
     'certificate-authority-data': Buffer.from(caPem).toString('base64'),
@@ -58,7 +58,7 @@ export function derivedObjects(network: JoinNetwork, caPem: string, versioned: V
     apiVersion: 'kubeadm.k8s.io/v1beta4',
     kind: 'ClusterConfiguration',
     clusterName: 'kubelab',
-    kubernetesVersion: releaseOf(versioned),
+    kubernetesVersion: releaseOf(versionOptions),
     controlPlaneEndpoint: network.endpoint,
     networking: {
       dnsDomain: 'cluster.local',
@@ -101,7 +101,7 @@ function rbacObjects(): KubeObject[] {
   const getNodesRule = { apiGroups: [''], resources: ['nodes'], verbs: ['get'] };
   return [
     ...configMapReadAccess(clusterInfo, 'kubeadm:bootstrap-signer-clusterinfo', [
-      subject('User', 'system:anonymous'),
+      rbacSubject('User', 'system:anonymous'),
     ]),
     ...configMapReadAccess(
       inKubeSystem('kubeadm-config'),
@@ -159,5 +159,5 @@ function buildConfigMap(metadata: NamespacedName, data: Readonly<Record<string, 
 }
 
 const inKubeSystem = (name: string): NamespacedName => ({ namespace: 'kube-system', name });
-const subject = (kind: string, name: string) => ({ apiGroup: rbacGroup, kind, name });
-const groupSubject = (name: string) => subject('Group', name);
+const rbacSubject = (kind: string, name: string) => ({ apiGroup: rbacGroup, kind, name });
+const groupSubject = (name: string) => rbacSubject('Group', name);

@@ -58,10 +58,10 @@ export function networkCommands(
 ): string[] {
   const routes = nodes.flatMap((node) => {
     const cidr = node.spec?.podCIDR ?? '';
-    const via = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '';
+    const nodeIp = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '';
     // Validate these values: nodes report them, and they end up in commands that root runs.
-    const isValid = containsRange(podRange, cidr) && parseCidr(`${via}/32`)?.address.version === 4;
-    return isValid && (gateway === undefined || hasForeignKubelet(node)) ? [`${cidr} via ${via}`] : [];
+    const isValid = containsRange(podRange, cidr) && parseCidr(`${nodeIp}/32`)?.address.version === 4;
+    return isValid && (gateway === undefined || hasForeignKubelet(node)) ? [`${cidr} via ${nodeIp}`] : [];
   });
   const serviceRanges = loadBalancerCidr === undefined ? serviceCidr : `${serviceCidr},${loadBalancerCidr}`;
   return [

@@ -23,7 +23,7 @@ export async function isOnlyInDefault(
 ): Promise<boolean> {
   try {
     const cluster = await clusterOf(host, dataDirectory);
-    const context = host.wireContext('kubelab');
+    const context = host.createWireContext('kubelab');
     const existsInNamespace = async (candidate: string) => {
       const checks = objects.map(async (text) => {
         const object = await resolveNamedObject(context, cluster, { text, namespace: candidate });

@@ -2,7 +2,7 @@ import { chown, open, realpath, rm, stat } from 'node:fs/promises';
 import { UsageError } from '@kubelab/terminal';
 import { type Disk, DiskError, readUserFile, UserFileError, type World } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
-import { uninterrupted } from '../../host/signals.adapter.js';
+import { deferSignals } from '../../host/signals.adapter.js';
 
 const lockAttemptsMax = 40;
 const lockRetryMs = 50;
@@ -23,7 +23,7 @@ export async function changeKubeconfig(
   const targetPath = await realpath(path).catch(() => path);
   // If `path` is a symbolic link, the lock file goes next to the link rather than its target, as in kubectl.
   const lockPath = `${path}.lock`;
-  return uninterrupted(async () => {
+  return deferSignals(async () => {
     await takeLock(lockPath, timers);
     try {
       const oldText = await readText(disk, targetPath);

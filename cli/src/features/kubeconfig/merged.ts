@@ -34,7 +34,7 @@ export async function mergeKubeconfig(
   const { disk } = host.world;
   const { dataDirectory } = cluster;
   const { kubeconfig } = clusterPaths(dataDirectory);
-  const path = await userKubeconfig(host, kubeconfig);
+  const path = await findUserKubeconfig(host, kubeconfig);
   // A killed cluster may have left its context behind, perhaps in another file.
   await unmergeKubeconfig(host, dataDirectory);
   await disk.makeDirectory(dirname(path));
@@ -112,7 +112,7 @@ function contextNameOf({ dataDirectory }: KubeconfigHost, cluster: ClusterOption
  * Returns the file that kubectl would change: the first existing one of $KUBECONFIG, otherwise its last one,
  * otherwise ~/.kube/config. The cluster's own kubeconfig does not count.
  */
-async function userKubeconfig(
+async function findUserKubeconfig(
   { world, env, resolvePath }: KubeconfigHost,
   clusterKubeconfig: string,
 ): Promise<string> {

@@ -7,7 +7,7 @@ import { withApiClient } from '@kubelab/supervisor/api-client';
 import type { KnownCluster } from '@kubelab/supervisor/cluster';
 import type { ComponentStatus } from '@kubelab/supervisor/control';
 import { withQueryTimeout } from '@kubelab/wire';
-import { servicesWithoutEndpoints } from '../../cluster/empty-services.js';
+import { findEmptyServices } from '../../cluster/empty-services.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 const timeoutMs = 3_000;
@@ -42,10 +42,10 @@ export function probeApi(
   cluster: KnownCluster,
   status: Promise<{ readonly components: readonly Component[] }>,
 ): Promise<string[] | undefined> {
-  return withApiClient(host.wireContext('kubelab'), cluster, async (client) => {
+  return withApiClient(host.createWireContext('kubelab'), cluster, async (client) => {
     const readServices = async (signal: AbortSignal) => {
       const { items } = await client.for<Service>(serviceKind).list({}, { signal });
-      return servicesWithoutEndpoints(client, items, { signal });
+      return findEmptyServices(client, items, { signal });
     };
     const pendingRead = withQueryTimeout(host.world, readServices, timeoutMs).then(
       (result) => ('value' in result ? result.value : undefined),
@@ -134,8 +134,8 @@ export function assessHealth(
   const [endpoint] = ofKind('endpoint');
   if (endpoint?.role === '')
     return notServing(`${endpoint.name}, which has this address, is ${endpoint.state}`);
-  const unready = components.filter((component) => !component.ready).map(({ name }) => name);
-  const names = formatNames(unready);
+  const unreadyNames = components.filter((component) => !component.ready).map(({ name }) => name);
+  const names = formatNames(unreadyNames);
   return {
     health: 'degraded',
     text: `is degraded but serving${names === '' ? '' : `; not ready: ${names}`}`,

@@ -24,11 +24,11 @@ export function stopOnProcessExit(world: World, { untilExitOf }: Lifetime, clust
     hasStopped = true;
   };
   cluster.done.then(markStopped, markStopped);
-  const watch = async () => {
+  const shutDownAfterExit = async () => {
     const watchedProcess: ProcessReference | undefined = await world.processes.referenceOf(untilExitOf);
     while (!hasStopped && watchedProcess !== undefined && (await world.processes.isAlive(watchedProcess)))
       await world.timers.sleep(pollMs);
     await cluster.shutdown();
   };
-  void watch();
+  void shutDownAfterExit();
 }

@@ -36,14 +36,14 @@ interface ListedCluster {
  * Returns a port for a new named cluster, with a block of ports that no other named or default cluster uses.
  */
 export async function chooseNewClusterPort(host: CommandHost): Promise<number> {
-  const taken = new Set<number>();
+  const usedPorts = new Set<number>();
   for (const directory of await listClusterDirectories(host)) {
     const cluster = await tryReadCluster(host, directory);
-    if (cluster !== undefined && cluster !== 'damaged') taken.add(cluster.port);
+    if (cluster !== undefined && cluster !== 'damaged') usedPorts.add(cluster.port);
   }
   // The first block belongs to the default cluster, even if that cluster does not exist yet.
   for (let block = 1; block <= namedClustersMax; block += 1)
-    if (!taken.has(defaultPort + block * portStep)) return defaultPort + block * portStep;
+    if (!usedPorts.has(defaultPort + block * portStep)) return defaultPort + block * portStep;
   throw new UsageError(`there are already ${namedClustersMax} clusters; choose a port with --port`);
 }
 

@@ -34,7 +34,7 @@ export async function requireKubelabDirectory(host: CommandHost, dataDirectory: 
 }
 
 /** Stops a cluster whose components the user started manually, without a supervisor. */
-export async function stopByHandCluster({ world }: CommandHost, dataDirectory: string): Promise<boolean> {
+export async function stopManualCluster({ world }: CommandHost, dataDirectory: string): Promise<boolean> {
   const { stopComponents } = await import('../by-hand/stop.js');
   return stopComponents(world, dataDirectory);
 }
@@ -44,10 +44,10 @@ export async function stopSupervisor(host: CommandHost, cluster: ClusterOptions)
   const { world } = host;
   const tls = await loadOperatorTls(world, cluster.dataDirectory);
   if (tls === undefined) return false;
-  const pid = await supervisorPid(host, cluster.dataDirectory);
+  const pid = await readSupervisorPid(host, cluster.dataDirectory);
   const supervisorProcess = pid === undefined ? undefined : await world.processes.referenceOf(pid);
   if (supervisorProcess !== undefined && (await isSuspended(host, supervisorProcess.pid))) return false;
-  const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
+  const client = connectSupervisor(host.createWireContext('kubelab'), cluster, tls);
   try {
     await client.shutdown();
   } catch (error) {
@@ -79,7 +79,7 @@ async function isSuspended({ world }: CommandHost, pid: number): Promise<boolean
   }
 }
 
-async function supervisorPid(host: CommandHost, dataDirectory: string): Promise<number | undefined> {
+async function readSupervisorPid(host: CommandHost, dataDirectory: string): Promise<number | undefined> {
   const { supervisorPid: pidFile } = clusterPaths(dataDirectory);
   if (!(await host.world.disk.exists(pidFile))) return undefined;
   const pid = Number(new TextDecoder().decode(await host.world.disk.readFile(pidFile)));

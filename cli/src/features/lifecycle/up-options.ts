@@ -76,7 +76,7 @@ export async function clusterOf(
     proxyMode: flags.proxyMode ?? previousOptions?.proxyMode,
     dataDirectory,
     auditPolicyFile: chooseAuditPolicy(host, flags.auditPolicyFile ?? previousOptions?.auditPolicyFile),
-    kubernetesVersion: versionOf(host, flags, previousOptions ?? (await pendingBackupVersion(world, dataDirectory))),
+    kubernetesVersion: resolveVersion(host, flags, previousOptions ?? (await pendingBackupVersion(world, dataDirectory))),
     ...chooseTuning(flags, previousOptions),
     ...chooseIpFamilies(flags, previousOptions),
   };
@@ -110,7 +110,7 @@ export async function clusterOf(
   return cluster;
 }
 
-function versionOf({ terminal }: CommandHost, flags: UpFlags, previousOptions: Versioned | undefined) {
+function resolveVersion({ terminal }: CommandHost, flags: UpFlags, previousOptions: Versioned | undefined) {
   return chooseVersion(readVersion('--kubernetes-version', flags.kubernetesVersion), previousOptions, {
     remedy: "For another cluster, add --name NAME, or delete this one with 'kubelab down --wipe'",
     printNote: (line) => terminal.progress(line),

@@ -40,10 +40,10 @@ export function buildLogFilter(selection: Selection, nowMs: number, contextNames
     throw new UsageError(`--until ${until} is before --since ${since}`, 2);
   if (trace !== undefined && !/^[0-9a-f]{8,32}$/i.test(trace))
     throw new UsageError(`--trace needs 8 to 32 hexadecimal digits of a trace ID, not '${trace}'`, 2);
-  return { ...sourcesOf(selection, contextNamespace), sinceMs, untilMs, grep, traceId: trace?.toLowerCase() };
+  return { ...buildSourceFilter(selection, contextNamespace), sinceMs, untilMs, grep, traceId: trace?.toLowerCase() };
 }
 
-function sourcesOf(
+function buildSourceFilter(
   { target, namespace, allNamespaces, container, selector }: Selection,
   contextNamespace: string,
 ): LogFilter {
@@ -79,7 +79,7 @@ function isComponent(name: string): boolean {
   );
 }
 
-const timeOfDay = /^\d?\d:\d\d(:\d\d(\.\d{1,9})?)?$/;
+const timeOfDayPattern = /^\d?\d:\d\d(:\d\d(\.\d{1,9})?)?$/;
 
 /**
  * Parses `--until`. A time of day normally means its most recent occurrence. The next occurrence is used
@@ -88,7 +88,7 @@ const timeOfDay = /^\d?\d:\d\d(:\d\d(\.\d{1,9})?)?$/;
  */
 function parseUntil(text: string, sinceMs: number | undefined, nowMs: number): number {
   const timeMs = parseTime('--until', text, nowMs);
-  if (!timeOfDay.test(text)) return timeMs;
+  if (!timeOfDayPattern.test(text)) return timeMs;
   const isSoon = timeMs + dayMs - nowMs <= (timeMs < (sinceMs ?? 0) ? dayMs / 2 : dayMs / 24);
   return isSoon && (sinceMs === undefined || timeMs < sinceMs) ? timeMs + dayMs : timeMs;
 }
@@ -107,7 +107,7 @@ function parseAge(text: string): number | undefined {
 function parseTime(option: string, text: string, nowMs: number): number {
   const ageMs = parseAge(text);
   if (ageMs !== undefined) return Math.max(0, Math.round(nowMs - ageMs));
-  const isTimeOfDay = timeOfDay.test(text);
+  const isTimeOfDay = timeOfDayPattern.test(text);
   const dateTimeText = isTimeOfDay
     ? `${new Date(nowMs).toISOString().slice(0, 10)}T${text.replace(/^\d:/, '0$&')}`
     : text;

@@ -18,18 +18,18 @@ export async function explainNoLines(
   filter: LogFilter,
   components: readonly string[],
 ): Promise<EmptyResultExplanation> {
-  const { sinceMs, untilMs, grep, traceId, ...sources } = filter;
+  const { sinceMs, untilMs, grep, traceId, ...sourceFilter } = filter;
   const hasLineFilters = [sinceMs, untilMs, grep, traceId].some((value) => value !== undefined);
-  const [lastLine] = hasLineFilters ? (await queryLogs({ ...sources, limit: 1 })).lines : [];
+  const [lastLine] = hasLineFilters ? (await queryLogs({ ...sourceFilter, limit: 1 })).lines : [];
   if (lastLine !== undefined) {
     const message = `no line matches; without --since, --until, --grep and --trace, the last line is from ${new Date(lastLine.timeMs).toISOString()}`;
-    const searchesForField = sources.of !== 'pods' && grep?.includes('=') === true;
+    const searchesForField = sourceFilter.of !== 'pods' && grep?.includes('=') === true;
     const hint = searchesForField
       ? '. Components write JSON, so search for "name":"value" instead of name=value'
       : '';
     return { message: `${message}${hint}`, isUnknownSource: false };
   }
-  const { component, pod, owner, node, container } = sources;
+  const { component, pod, owner, node, container } = sourceFilter;
   if (component !== undefined) {
     const isUnknownSource = /-\d+$/.test(component) && !components.includes(component);
     const message = isUnknownSource
@@ -39,7 +39,7 @@ export async function explainNoLines(
   }
   const isUnknown = [pod, owner, node, container].some((name) => name !== undefined);
   return {
-    message: `no lines${sourcesText(sources)} are stored${await suggestSources(queryLogs, sources)}`,
+    message: `no lines${sourcesText(sourceFilter)} are stored${await suggestSources(queryLogs, sourceFilter)}`,
     isUnknownSource: isUnknown,
   };
 }
@@ -56,14 +56,14 @@ function sourcesText({ pod, owner, node, container, selector, namespace }: LogFi
   return parts.map((part) => (part === undefined ? '' : ` ${part}`)).join('');
 }
 
-async function suggestSources(queryLogs: QueryLogs, sources: LogFilter): Promise<string> {
+async function suggestSources(queryLogs: QueryLogs, sourceFilter: LogFilter): Promise<string> {
   const findNames = async (overrides: LogFilter, nameOf: (line: LogLine) => string | undefined) => {
-    const { lines } = await queryLogs({ ...sources, ...overrides });
+    const { lines } = await queryLogs({ ...sourceFilter, ...overrides });
     return [...new Set(lines.flatMap((line) => nameOf(line) ?? []))].reverse();
   };
   const formatNames = (names: readonly string[]) =>
     `${names.slice(0, namesMax).join(', ')}${names.length > namesMax ? ', ...' : ''}`;
-  const { container, namespace, pod } = sources;
+  const { container, namespace, pod } = sourceFilter;
   const containers =
     container === undefined ? [] : await findNames({ container: undefined }, (line) => line.container);
   if (containers.length > 0) return `; containers with lines: ${formatNames(containers)}`;
@@ -76,8 +76,8 @@ async function suggestSources(queryLogs: QueryLogs, sources: LogFilter): Promise
   }
   const { lines } = await queryLogs({ of: 'pods' });
   const pods = [...new Set(lines.map((line) => `${line.namespace}/${line.pod}`))].reverse();
-  const similar = pods.filter((name) => pod !== undefined && name.includes(pod));
+  const similarPods = pods.filter((name) => pod !== undefined && name.includes(pod));
   const hint =
-    pods.length === 0 ? '' : `; pods with recent lines: ${formatNames([...new Set([...similar, ...pods])])}`;
+    pods.length === 0 ? '' : `; pods with recent lines: ${formatNames([...new Set([...similarPods, ...pods])])}`;
   return pod === undefined ? hint : `${hint}; 'kubelab status' lists the components`;
 }

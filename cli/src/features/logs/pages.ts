@@ -24,7 +24,7 @@ const backlogLinesMin = 100;
  * history-0 returns the newest page first, so all pages are read before the first is printed. Pages are
  * buffered compressed, so they take less memory than they take on history-0's disk.
  */
-export async function* storedPages(
+export async function* readStoredPages(
   queryLogs: QueryLogs,
   filter: LogFilter,
   count: number,

@@ -5,7 +5,7 @@ import {
   findIdMappings,
   currentUser,
   startOutboundNetwork,
-  systemdScopeFor,
+  probeSystemdScope,
 } from '@kubelab/supervisor/rootless';
 import { DiskError, NetworkError } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
@@ -30,9 +30,9 @@ export type MachineFacts =
 
 export interface ContainerFacts extends WorkingRuntime, NodeCapabilities {
   /** The runtimes that start a container. `failures` has all others that are installed. */
-  readonly working: readonly OciRuntimeName[];
+  readonly workingRuntimes: readonly OciRuntimeName[];
   /** Set if containers have only one user id: instructions for getting more. */
-  readonly singleId: string | undefined;
+  readonly singleIdAdvice: string | undefined;
   /** The requirement for CPU limits. It completes the sentence "CPU limits take effect when ...". */
   readonly cpuLimitsRequirement: string;
   /**
@@ -96,12 +96,12 @@ async function examineContainers(
   if ('missing' in searchResult) return searchResult;
   if (capabilities === undefined) throw new Error('containers were found without a proof');
   const { placement } = searchResult;
-  const working = [searchResult.ociRuntime];
+  const workingRuntimes = [searchResult.ociRuntime];
   const failures: RuntimeFailure[] = [...searchResult.failures];
-  const untried = (await findOciRuntimes(world)).slice(failures.length + 1);
-  for (const { name: ociRuntime } of untried) {
+  const untriedRuntimes = (await findOciRuntimes(world)).slice(failures.length + 1);
+  for (const { name: ociRuntime } of untriedRuntimes) {
     const reason = await tryRuntime({ placement, ociRuntime });
-    if (reason === undefined) working.push(ociRuntime);
+    if (reason === undefined) workingRuntimes.push(ociRuntime);
     else failures.push({ ociRuntime, reason });
   }
   const natPrograms = await Promise.all(['nft', 'iptables'].map((name) => findProgram(world, name)));
@@ -114,10 +114,10 @@ async function examineContainers(
       ? await unmetRequirements(world, ['machine-network', 'rights'])
       : searchResult.missingForMachine,
     ...capabilities,
-    working,
+    workingRuntimes,
     failures,
-    singleId: (await findIdMappings()).single,
-    cpuLimitsRequirement: (await systemdScopeFor(currentUser())).limitsRequirement,
+    singleIdAdvice: (await findIdMappings()).singleIdAdvice,
+    cpuLimitsRequirement: (await probeSystemdScope(currentUser())).limitsRequirement,
     outboundProblem,
     translatesAddresses: natPrograms.some((path) => path !== undefined),
     missingForIpv6: await unmetRequirements(world, ['ipv6']),

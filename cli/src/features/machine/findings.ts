@@ -82,11 +82,11 @@ export function findingsOf(facts: MachineFacts): Finding[] {
   ];
 }
 
-function runtimeFindings({ working, failures }: ContainerFacts): Finding[] {
+function runtimeFindings({ workingRuntimes, failures }: ContainerFacts): Finding[] {
   const subject = 'OCI runtimes';
   const failureTexts = failures.map(({ ociRuntime, reason }) => `${ociRuntime} failed (${reason})`);
-  if (working.some((name) => name !== 'built-in'))
-    return [passedCheck(subject, [`working: ${working.join(', ')}`, ...failureTexts].join('; '))];
+  if (workingRuntimes.some((name) => name !== 'built-in'))
+    return [passedCheck(subject, [`working: ${workingRuntimes.join(', ')}`, ...failureTexts].join('; '))];
   return [
     failedCheck(
       subject,
@@ -97,15 +97,15 @@ function runtimeFindings({ working, failures }: ContainerFacts): Finding[] {
   ];
 }
 
-function userFindings({ singleId, userNamespaces, placement }: ContainerFacts): Finding[] {
+function userFindings({ singleIdAdvice, userNamespaces, placement }: ContainerFacts): Finding[] {
   const advice =
     placement === 'user-namespace'
       ? 'start a new cluster as root, with all capabilities'
       : 'start kubelab outside of this user namespace';
   return [
-    singleId === undefined
+    singleIdAdvice === undefined
       ? passedCheck('user ids', 'images can switch users, as nginx and postgres do')
-      : failedCheck('user ids', 'images that switch users, such as nginx and postgres, cannot run', singleId),
+      : failedCheck('user ids', 'images that switch users, such as nginx and postgres, cannot run', singleIdAdvice),
     userNamespaces
       ? passedCheck('hostUsers: false', 'pods can have their own user namespace')
       : failedCheck(

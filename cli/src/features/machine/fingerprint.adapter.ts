@@ -9,7 +9,7 @@ const programs = [...neededPrograms, 'sh', 'crun', 'runc', 'newuidmap', 'newgidm
 /** kubelab's programs that are involved in starting a container. Each file contains a hash of its bundle. */
 const kubelabPrograms = ['dist/kubelab.mjs', 'dist/kubelet.mjs'];
 const kubelabScripts = ['supervisor/assets', 'services/kubelet/assets'];
-const settings = [
+const settingFiles = [
   '/etc/subuid',
   '/etc/subgid',
   '/proc/self/uid_map',
@@ -23,7 +23,7 @@ const settings = [
 ];
 const privilegeFields = /^(Uid|Gid|CapEff|CapBnd|NoNewPrivs|Seccomp):/;
 /** Host directories that are visible inside containers. */
-const sharedFolders = /^\/(usr|etc|opt|proc|sys)(\/|$)/;
+const sharedFolderPattern = /^\/(usr|etc|opt|proc|sys)(\/|$)/;
 
 /**
  * Returns the cache key for container self-test results. The key is a hash of everything that determines
@@ -45,12 +45,12 @@ export function computeFingerprint(host: Pick<CommandHost, 'root' | 'node' | 've
   const realFolder = realpathSync(folder);
   const mounts = readLines('/proc/self/mounts').filter((line) => {
     const [, target = ''] = line.split(' ');
-    return target === '/' || sharedFolders.test(target) || `${realFolder}/`.startsWith(`${target}/`);
+    return target === '/' || sharedFolderPattern.test(target) || `${realFolder}/`.startsWith(`${target}/`);
   });
   const facts = [
     [host.version, release(), version(), arch(), realFolder],
     files.map((path) => [path, readFileStamp(path)]),
-    settings.map(readLines),
+    settingFiles.map(readLines),
     readLines('/proc/self/status').filter((line) => privilegeFields.test(line)),
     mounts,
   ];

@@ -19,7 +19,7 @@ import { DiskError, NetworkError, type TlsMaterial, type World } from '@kubelab/
 import { tryServiceRules } from './nftables.js';
 import { isPortInUse } from './port.adapter.js';
 
-const spaceBytesMin = 64 * 2 ** 20;
+const freeBytesMin = 64 * 2 ** 20;
 
 /**
  * Checks the options that do not depend on the runtime, and the data directory. Throws a one-line error
@@ -107,7 +107,7 @@ async function requireWritable(world: World, directory: string): Promise<void> {
     );
   }
   const freeBytes = await world.disk.freeBytes(directory);
-  if (freeBytes >= spaceBytesMin) return;
+  if (freeBytes >= freeBytesMin) return;
   const freeMiB = Math.floor(freeBytes / 2 ** 20);
   throw new UsageError(
     `only ${freeMiB} MiB are free for the data directory ${directory}; free some space or choose another directory with --data DIR`,

@@ -12,7 +12,7 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import { messageOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
-import { uninterrupted } from '../../host/signals.adapter.js';
+import { deferSignals } from '../../host/signals.adapter.js';
 import type { RuntimeCandidate } from './search.js';
 
 /**
@@ -48,20 +48,20 @@ export async function selfTest(
   extraChecks: ExtraChecks = {},
 ): Promise<SelfTestResult> {
   const { disk } = host.world;
-  const scratch = `${folder}/node`;
+  const scratchFolder = `${folder}/node`;
   await disk.makeDirectory(folder, { private: true });
   const lock = await disk.lock(folder, { holder: 'a test of containers', waitMs: lockWaitMs });
-  return uninterrupted(async () => {
+  return deferSignals(async () => {
     // Removes the leftovers of an earlier self-test that was killed.
-    await removeContainerFiles(host, scratch, candidate.placement);
-    await disk.makeDirectory(scratch);
+    await removeContainerFiles(host, scratchFolder, candidate.placement);
+    await disk.makeDirectory(scratchFolder);
     try {
-      return await spawnSelfTest(host, scratch, candidate, extraChecks);
+      return await spawnSelfTest(host, scratchFolder, candidate, extraChecks);
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       return { failure: error.message };
     } finally {
-      await removeContainerFiles(host, scratch, candidate.placement);
+      await removeContainerFiles(host, scratchFolder, candidate.placement);
     }
   }).finally(() => lock.release());
 }
@@ -112,7 +112,7 @@ function waitForResult({ world }: CommandHost, child: ChildProcess): Promise<Sel
  * The part of selfTest() that runs in the namespaces. It sends the result, and exits when the IPC channel to
  * the parent closes.
  */
-export async function selfTestInside(
+export async function runSelfTestChild(
   host: CommandHost,
   dataDirectory: string,
   options: { readonly ociRuntime: OciRuntimeName; readonly terminal: boolean },
@@ -123,7 +123,7 @@ export async function selfTestInside(
   process.once('disconnect', () => process.exit(0));
   process.umask(0o022); // As in the kubelet.
   const result: SelfTestResult = await selfTestContainers(host.world, {
-    log: host.wireContext('proof').telemetry.log,
+    log: host.createWireContext('proof').telemetry.log,
     dataDirectory,
     imageDirectory: `${host.root}/images`,
     ...options,

@@ -1,5 +1,5 @@
 import { dirname, resolve } from 'node:path';
-import { type YamlMap, type YamlNode, yamlNodes } from '@kubelab/api';
+import { type YamlMap, type YamlNode, parseYamlNodes } from '@kubelab/api';
 import { optionalKinds, type ScalableKind, scalableKinds } from '@kubelab/supervisor/kinds';
 import type { InstanceSettings } from '@kubelab/topology';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
@@ -44,7 +44,7 @@ export async function readClusterConfig(disk: Pick<Disk, 'readFile'>, path: stri
 }
 
 export function parseClusterConfig(text: string, folder: string): ClusterConfig {
-  const [root, secondDocument] = yamlNodes(text);
+  const [root, secondDocument] = parseYamlNodes(text);
   if (root === undefined) throw new UserFileError({}, "the file is empty; add a setting such as 'nodes: 3'");
   if (secondDocument !== undefined) throw errorAt(secondDocument, 'the file must contain a single YAML document');
   return parseClusterNode(root, folder);
@@ -59,9 +59,9 @@ export function parseClusterNode(root: YamlNode, folder: string): ClusterConfig 
   const allowedFields = [...scalableKinds.map(({ configField }) => configField), 'without', ...optionFields];
   const fields = fieldsOf(root, 'the cluster', [...Object.keys(typeFields), ...allowedFields]);
   const instances: Record<string, InstanceSettings[]> = {};
-  for (const scaling of scalableKinds) {
-    const node = fields.get(scaling.configField)?.node;
-    if (node !== undefined) instances[scaling.kind] = parseInstances(node, scaling, folder);
+  for (const scalableKind of scalableKinds) {
+    const node = fields.get(scalableKind.configField)?.node;
+    if (node !== undefined) instances[scalableKind.kind] = parseInstances(node, scalableKind, folder);
   }
   const without = itemsOf(fields.get('without')?.node, 'without').map((item) => {
     const kind = textOf(item, 'a kind');
@@ -86,18 +86,18 @@ export function parseClusterNode(root: YamlNode, folder: string): ClusterConfig 
 
 function parseInstances(
   node: YamlNode,
-  { configField, min, max, takes }: ScalableKind,
+  { configField, min, max, settingsType }: ScalableKind,
   folder: string,
 ): InstanceSettings[] {
-  const isList = node.is === 'list' && takes !== undefined;
+  const isList = node.is === 'list' && settingsType !== undefined;
   const count = isList ? node.items.length : node.is === 'scalar' ? node.value : undefined;
   if (typeof count !== 'number' || !Number.isInteger(count) || count < min || count > max) {
-    const listHint = takes === undefined ? '' : ', or a list of that length';
+    const listHint = settingsType === undefined ? '' : ', or a list of that length';
     throw errorAt(node, `${configField} must be a number from ${min} to ${max}${listHint}`);
   }
   if (!isList) return Array.from({ length: count }, () => ({}));
   return node.items.map((item) =>
-    takes === 'node' ? parseNodeSettings(item) : parseProgramSettings(item, folder),
+    settingsType === 'node' ? parseNodeSettings(item) : parseProgramSettings(item, folder),
   );
 }
 

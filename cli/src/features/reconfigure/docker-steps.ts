@@ -16,7 +16,7 @@ import {
   clusterPaths,
   type KnownCluster,
   readCluster,
-  supervisorContainer,
+  supervisorContainerAddress,
   writeCluster,
 } from '@kubelab/supervisor/cluster';
 import {
@@ -48,9 +48,9 @@ import {
   isLeaving,
   joiningServices,
   parseComposeProject,
-  withDifference,
+  extendPendingWork,
 } from '../compose/docker-plan.js';
-import { parseTopologyServices, serviceNames, topologyFile } from '../compose/topology-file.js';
+import { parseTopologyServices, serviceNames, generateTopologyFile } from '../compose/topology-file.js';
 
 const pollMs = 200;
 const supervisorStartMsMax = 120_000;
@@ -148,8 +148,8 @@ export class DockerSteps {
       // The change may have been stored although its response was lost.
       if (error instanceof NoSupervisor) await this.#waitForSupervisor(unresponsiveMsMax);
       const [previousSettings, { own: settings = {} }] = [this.#knownCluster.cluster.own, await this.#readStoredCluster()];
-      const started = Object.keys(settings).filter((name) => settings[name]?.phase && !previousSettings?.[name]?.phase);
-      if (error instanceof NoSupervisor && started.length > 0) return started;
+      const changingNames = Object.keys(settings).filter((name) => settings[name]?.phase && !previousSettings?.[name]?.phase);
+      if (error instanceof NoSupervisor && changingNames.length > 0) return changingNames;
       if (earlierWork === undefined && isDeepStrictEqual(await this.#readStoredCluster(), this.#knownCluster.cluster))
         await this.#removePendingWork();
       throw error;
@@ -177,7 +177,7 @@ export class DockerSteps {
     // it is still a voter.
     const isReplacing = async () => phasesOf(await this.#readStoredCluster()).includes('replacing');
     await this.#waitFor(async () => !(await isReplacing()), leavingMsMax);
-    return this.#writeSteps(await this.#update(joiningServices), resumeState);
+    return this.#writeSteps(await this.#syncHostFiles(joiningServices), resumeState);
   }
 
   /**
@@ -185,7 +185,7 @@ export class DockerSteps {
    * started without the topology file.
    */
   async resumeInterrupted(resumeState: string): Promise<boolean> {
-    const { start } = await this.#update(joiningServices);
+    const { start } = await this.#syncHostFiles(joiningServices);
     const { active, removed: remove } = parseTopologyServices(
       this.#fileTopology,
       await this.#checkout.readTopologyFile(),
@@ -194,7 +194,7 @@ export class DockerSteps {
       return this.#writeSteps({ start: [], remove }, resumeState, { startsAll: true });
     const baseServices = serviceNames(topologyOfFile(this.#fileTopology));
     const addedServices = active.filter((name) => start.includes(name) || !baseServices.includes(name));
-    return this.#writeSteps({ start: [supervisorContainer.host, ...addedServices], remove }, resumeState);
+    return this.#writeSteps({ start: [supervisorContainerAddress.host, ...addedServices], remove }, resumeState);
   }
 
   /** Call this first after the wrapper has run the steps. */
@@ -205,7 +205,7 @@ export class DockerSteps {
 
   /** Writes the steps that remove the containers of instances that have left. */
   async removeDeparted(resumeState: string): Promise<boolean> {
-    if (await this.#writeSteps(await this.#update(() => []), resumeState)) return true;
+    if (await this.#writeSteps(await this.#syncHostFiles(() => []), resumeState)) return true;
     const advice = await this.#checkout.composeFileHint();
     if (advice !== undefined) this.#host.terminal.progress(advice);
     if (phasesOf(await this.#readStoredCluster()).includes('leaving'))
@@ -217,7 +217,7 @@ export class DockerSteps {
   }
 
   /** Brings the host's files up to date, and returns the work left for Docker. */
-  async #update(toStart: (cluster: ClusterOptions) => readonly string[]): Promise<PendingDockerWork> {
+  async #syncHostFiles(servicesToStart: (cluster: ClusterOptions) => readonly string[]): Promise<PendingDockerWork> {
     const { world } = this.#host;
     const { machineCopy } = this.#paths;
     const cluster = await this.#readStoredCluster();
@@ -226,12 +226,12 @@ export class DockerSteps {
     const { start, remove } = (await readPendingWork(world, machineCopy)) ?? noPendingWork;
     // Skips leaving instances: the user may be removing an instance whose container failed to start.
     const pendingStarts = start.filter((name) => !isLeaving(cluster, name));
-    const pendingWork = withDifference(
-      { start: [...pendingStarts, ...toStart(cluster)], remove },
+    const pendingWork = extendPendingWork(
+      { start: [...pendingStarts, ...servicesToStart(cluster)], remove },
       { oldServices: previousServices.active, newServices },
     );
     await this.#writePendingWork(pendingWork);
-    await this.#checkout.writeTopologyFile(topologyFile(this.#fileTopology, cluster, previousServices));
+    await this.#checkout.writeTopologyFile(generateTopologyFile(this.#fileTopology, cluster, previousServices));
     const hostCopy = (await readCluster(world, machineCopy)) ?? { ...cluster, fromMachine: true };
     await writeCluster(world, { ...hostCopy, ...pickInstances(cluster), dataDirectory: machineCopy });
     await copyOwnership(machineCopy, [clusterPaths(machineCopy).clusterFile]);
@@ -273,13 +273,13 @@ export class DockerSteps {
     return this.#host.world.disk.remove(pendingWorkPath(this.#paths.machineCopy));
   }
 
-  #waitForSupervisor(withinMs: number): Promise<boolean> {
-    return this.#waitFor(() => isSupervisorRunning(this.#host.world, this.#knownCluster), withinMs);
+  #waitForSupervisor(timeoutMs: number): Promise<boolean> {
+    return this.#waitFor(() => isSupervisorRunning(this.#host.world, this.#knownCluster), timeoutMs);
   }
 
-  async #waitFor(condition: () => Promise<boolean>, withinMs: number): Promise<boolean> {
+  async #waitFor(condition: () => Promise<boolean>, timeoutMs: number): Promise<boolean> {
     const { clock, timers } = this.#host.world;
-    for (const untilMs = clock.monotonicMs() + withinMs; !(await condition()); await timers.sleep(pollMs))
+    for (const untilMs = clock.monotonicMs() + timeoutMs; !(await condition()); await timers.sleep(pollMs))
       if (clock.monotonicMs() > untilMs) return false;
     return true;
   }

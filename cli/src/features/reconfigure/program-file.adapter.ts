@@ -16,7 +16,7 @@ export interface ProgramFile {
   /** Whether the user of this process may execute the file. */
   readonly isExecutable: boolean;
   /** Whether the file mode grants this permission to "others". */
-  allowsOthers(use: 'read' | 'execute'): boolean;
+  allowsOthers(permission: 'read' | 'execute'): boolean;
 }
 
 const hasAccess = (path: string, mode: number) =>
@@ -27,14 +27,14 @@ const hasAccess = (path: string, mode: number) =>
 
 export async function inspectFile(path: string): Promise<ProgramFile | 'missing' | 'noFile' | 'unreadable'> {
   if (!(await hasAccess(path, constants.F_OK))) return 'missing';
-  const status = await stat(path);
-  if (!status.isFile()) return 'noFile';
+  const stats = await stat(path);
+  if (!stats.isFile()) return 'noFile';
   if (!(await hasAccess(path, constants.R_OK))) return 'unreadable';
   const file = await open(path);
   const { buffer } = await file.read(Buffer.alloc(4), 0, 4, 0).finally(() => file.close());
   return {
     format: formats.find(([, magicPattern]) => magicPattern.test(buffer.toString('hex')))?.[0],
     isExecutable: await hasAccess(path, constants.X_OK),
-    allowsOthers: (use) => (status.mode & (use === 'read' ? constants.S_IROTH : constants.S_IXOTH)) !== 0,
+    allowsOthers: (permission) => (stats.mode & (permission === 'read' ? constants.S_IROTH : constants.S_IXOTH)) !== 0,
   };
 }

@@ -28,11 +28,11 @@ export function parseAddArguments(
   host: Pick<CommandHost, 'resolvePath'>,
   { kindName, args, flags }: AddArguments,
 ): Change {
-  const { kind = kindName, takes } = findScalableKind(kindName) ?? {};
+  const { kind = kindName, settingsType } = findScalableKind(kindName) ?? {};
   const nodeOption = nodeOptions.find((option) => flags[option] !== undefined);
-  if (nodeOption !== undefined && takes !== 'node')
+  if (nodeOption !== undefined && settingsType !== 'node')
     throw new UsageError(`--${nodeOption} applies only to 'add node'`, 2);
-  if (flags.program !== undefined && takes !== 'program')
+  if (flags.program !== undefined && settingsType !== 'program')
     throw new UsageError("--program applies only to 'add scheduler' and 'add controller-manager'", 2);
   if (flags.program !== undefined)
     return { action: 'add', kind, own: { program: { path: resolveProgramPath(host, flags.program), args } } };

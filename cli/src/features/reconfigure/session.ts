@@ -57,10 +57,10 @@ export async function withChangeSession(
 ): Promise<number> {
   const clusterBeforeLock = await requireCluster(host.world, dataDirectory);
   if (clusterBeforeLock.cluster.fromMachine === true) {
-    const { throughWrapper } = await import('../compose/through-wrapper.js');
+    const { runViaWrapper } = await import('../compose/through-wrapper.js');
     // Check first: the Compose project is found by its ports, which another cluster may be using.
     await requireRunning(host.world, clusterBeforeLock);
-    return throughWrapper(host, clusterBeforeLock.cluster, commandArgs);
+    return runViaWrapper(host, clusterBeforeLock.cluster, commandArgs);
   }
   await withCommandLock(host, { target: clusterBeforeLock, command: commandArgs[0] ?? 'finish' }, async (lock) => {
     // The command that held the lock may have changed the topology.
@@ -69,7 +69,7 @@ export async function withChangeSession(
     const docker = cluster.containers
       ? await (await import('./docker-steps.js')).createDockerSteps(host, knownCluster)
       : undefined;
-    const client = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
+    const client = connectSupervisor(host.createWireContext('kubelab'), cluster, tls);
     await work({ host, dataDirectory, knownCluster, client, docker, lock }).finally(() => client.close());
   });
   return 0;
@@ -101,7 +101,7 @@ export async function checkAddition(known: KnownCluster, change: Change & { acti
 export async function followChange(context: FollowContext, name: string): Promise<void> {
   const { host, dataDirectory, client, action, docker } = context;
   const { clock, timers } = host.world;
-  let [shownStepCount, sinceMs] = [0, clock.monotonicMs()];
+  let [shownStepCount, blockedSinceMs] = [0, clock.monotonicMs()];
   let shownReason: string | undefined;
   const fetchProgress = () => client.changeProgress(name);
   for (;;) {
@@ -116,9 +116,9 @@ export async function followChange(context: FollowContext, name: string): Promis
       },
     );
     for (const step of steps.slice(shownStepCount)) host.terminal.progress(step);
-    if (steps.length !== shownStepCount) [shownStepCount, sinceMs] = [steps.length, clock.monotonicMs()];
+    if (steps.length !== shownStepCount) [shownStepCount, blockedSinceMs] = [steps.length, clock.monotonicMs()];
     if (done) return;
-    if (waitsFor !== undefined && clock.monotonicMs() - sinceMs >= reportAfterMs) {
+    if (waitsFor !== undefined && clock.monotonicMs() - blockedSinceMs >= reportAfterMs) {
       // Release the lock, because the user may need to unblock the change with another command, such as
       // `remove --force` or `restore`.
       await context.lock.release();
@@ -130,7 +130,7 @@ export async function followChange(context: FollowContext, name: string): Promis
             `  waiting: ${waitsFor}${docker === undefined ? '' : logsAdvice(waitsFor)}`,
           ),
         );
-      [shownReason, sinceMs] = [waitsFor, clock.monotonicMs()];
+      [shownReason, blockedSinceMs] = [waitsFor, clock.monotonicMs()];
       const isRemovable = findScalableKind(parseInstanceName(name)?.description.kind ?? '') !== undefined;
       if (action === 'add' && isRemovable) await removeIfBroken(context, name);
     }

@@ -23,7 +23,7 @@ const defaults: TopologyOptions = { nodes: defaultNodes, members: defaultMembers
  */
 export function withConfig<T extends TopologyOptions>(cluster: T, config: ClusterConfig, hasRunBefore: boolean): T {
   let updatedCluster = optionalKinds
-    .filter((kind) => !scalableKinds.some((scaling) => scaling.kind === kind))
+    .filter((kind) => !scalableKinds.some((scalableKind) => scalableKind.kind === kind))
     .reduce(withKind, cluster);
   for (const { kind } of scalableKinds) {
     const desiredInstances = config.instances[kind] ?? instanceNumbers(defaults, kind).map(() => ({}));

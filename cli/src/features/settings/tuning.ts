@@ -3,7 +3,7 @@ import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { UsageError } from '@kubelab/terminal';
 import { type TimingsName, timingsNames } from '@kubelab/world';
 import { InvalidArgumentError } from 'commander';
-import { duration, numberWithin, trueOrFalse } from '../../host/option-values.js';
+import { duration, numberWithin, parseBoolean } from '../../host/option-values.js';
 import { versionVariable } from './version-choice.js';
 
 export const endpointDelayMsMax = 60_000;
@@ -19,7 +19,7 @@ export const tunings = [
     value: '<n>',
     variable: 'KUBELAB_HISTORY_MIB',
     helpText: 'maximum disk space for stored logs, traces and object changes, in MiB',
-    usual: historyMiB.usual,
+    usual: historyMiB.defaultValue,
     parse: numberWithin(historyMiB),
   },
   {
@@ -28,7 +28,7 @@ export const tunings = [
     value: '<n>',
     variable: 'KUBELAB_HISTORY_HOURS',
     helpText: 'number of hours to keep stored logs, traces and object changes',
-    usual: historyHours.usual,
+    usual: historyHours.defaultValue,
     parse: numberWithin(historyHours),
   },
   {
@@ -38,7 +38,7 @@ export const tunings = [
     variable: 'KUBELAB_ELECT_ON_DISCONNECT',
     helpText: 'if false, a killed etcd leader is detected only after the election timeout, as in real etcd',
     usual: true,
-    parse: trueOrFalse,
+    parse: parseBoolean,
   },
   {
     setting: 'timings',
@@ -47,7 +47,7 @@ export const tunings = [
     variable: 'KUBELAB_TIMINGS',
     helpText: 'which timeouts to use; with kubernetes, failover takes as long as in real Kubernetes and etcd',
     usual: 'kubelab',
-    parse: timingsName,
+    parse: parseTimingsName,
   },
   {
     setting: 'strict',
@@ -56,7 +56,7 @@ export const tunings = [
     variable: 'KUBELAB_STRICT',
     helpText: "use Kubernetes' timeouts and endpoint propagation, choose endpoints at random, and never retry",
     usual: false,
-    parse: trueOrFalse,
+    parse: parseBoolean,
   },
   {
     setting: 'endpointDelay',
@@ -74,7 +74,7 @@ function parseEndpointDelay(text: string): string {
   return text;
 }
 
-function timingsName(text: string): TimingsName {
+function parseTimingsName(text: string): TimingsName {
   const name = timingsNames.find((known) => known === text);
   if (name === undefined) throw new InvalidArgumentError(`expected ${timingsNames.join(' or ')}.`);
   return name;

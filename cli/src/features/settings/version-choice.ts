@@ -35,10 +35,10 @@ export function chooseVersion(
 ): KubernetesVersion | undefined {
   if (previousOptions === undefined) return requestedVersion ?? newestVersion;
   if (requestedVersion === undefined) return previousOptions.kubernetesVersion;
-  const stored = minorOf(previousOptions);
-  const reason = downgradeErrorText({ stored, wanted: requestedVersion.minor });
+  const storedMinor = minorOf(previousOptions);
+  const reason = downgradeErrorText({ stored: storedMinor, wanted: requestedVersion.minor });
   if (reason !== undefined) throw new UsageError(`${reason}. ${remedy}`);
-  if (requestedVersion.minor > stored) printNote(`note: upgrading Kubernetes from 1.${stored} to 1.${requestedVersion.minor}`);
+  if (requestedVersion.minor > storedMinor) printNote(`note: upgrading Kubernetes from 1.${storedMinor} to 1.${requestedVersion.minor}`);
   // A cluster created with lenient API validation never switches to strict validation, because its stored pod
   // templates must still be able to create pods.
   const isStrict = requestedVersion.isStrict && previousOptions.kubernetesVersion?.isStrict === true;

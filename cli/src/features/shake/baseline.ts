@@ -88,7 +88,7 @@ export class Baseline {
     return checkpoints;
   }
 
-  varying(): string[] {
+  varyingFields(): string[] {
     return [
       ...new Set(
         this.stages.flatMap(({ step }) => varyingFields(this.checkpointsAt(step).map(({ now }) => now))),

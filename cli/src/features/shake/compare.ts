@@ -24,7 +24,7 @@ function allEqual(values: readonly unknown[]): boolean {
 }
 
 function labelsOf(states: readonly State[]): string[] {
-  return [...new Set(states.flatMap(({ touched }) => [...touched]))].sort();
+  return [...new Set(states.flatMap(({ changedLabels }) => [...changedLabels]))].sort();
 }
 
 function pathsOf(states: readonly State[], label: string): string[] {
@@ -94,9 +94,9 @@ function compareFields(referenceStates: readonly State[], actual: State, object:
 function excerpt(value: string | undefined, other = ''): string {
   if (value === undefined) return 'absent';
   if (value.length <= shownLengthMax) return value;
-  let shared = 0;
-  while (shared < value.length && value[shared] === other[shared]) shared += 1;
-  const start = Math.max(0, shared - shownLengthMax / 4);
+  let commonLength = 0;
+  while (commonLength < value.length && value[commonLength] === other[commonLength]) commonLength += 1;
+  const start = Math.max(0, commonLength - shownLengthMax / 4);
   const end = start + shownLengthMax;
   return `${start > 0 ? '...' : ''}${value.slice(start, end)}${end < value.length ? '...' : ''}`;
 }

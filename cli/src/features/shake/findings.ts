@@ -79,13 +79,13 @@ const sectionLinesMax = 12;
  * Renders a run as lines of text: all scenario steps, plus the operator's writes from the fault's stage
  * onwards.
  */
-export function timelineOf({ entries, lastStep }: Run): string[] {
+export function renderTimeline({ entries, lastStep }: Run): string[] {
   const firstStep = entries.find((entry) => entry.is === 'fault')?.step ?? lastStep;
   const timeline: string[] = [];
   const section: string[] = [];
   const endSection = () => {
-    const surplus = section.length - sectionLinesMax;
-    if (surplus > 1) section.splice(sectionLinesMax / 2, surplus, `(${surplus} more)`);
+    const excessLines = section.length - sectionLinesMax;
+    if (excessLines > 1) section.splice(sectionLinesMax / 2, excessLines, `(${excessLines} more)`);
     timeline.push(...section.splice(0).map((line) => `    ${line}`));
   };
   for (const entry of entries) {

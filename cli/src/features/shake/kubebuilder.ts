@@ -23,12 +23,12 @@ export async function findScaffold(disk: Disk, paths: Paths) {
     );
   for (const path of paths.crds) {
     const folder = basename(path) === 'bases' ? dirname(path) : path;
-    const webhooks = join(folder, '../webhook/manifests.yaml');
-    if (!(await isKustomizationWith(disk, folder, 'bases')) || (folder !== path && !manifests.has(webhooks)))
+    const webhookFile = join(folder, '../webhook/manifests.yaml');
+    if (!(await isKustomizationWith(disk, folder, 'bases')) || (folder !== path && !manifests.has(webhookFile)))
       continue;
     // If the project has only conversion webhooks, the file is missing or empty.
-    if ((await disk.exists(webhooks)) && (await readDocuments(disk, webhooks)).some(isObject))
-      manifests.add(webhooks);
+    if ((await disk.exists(webhookFile)) && (await readDocuments(disk, webhookFile)).some(isObject))
+      manifests.add(webhookFile);
     patches.push(...(await readCrdPatches(disk, folder)));
   }
   return { manifests: [...manifests], patches };

@@ -11,17 +11,17 @@ export function keyOf({ resource, namespace, name }: Omit<ObjectIdentity, 'gener
  */
 export function findRandomPrefixes(first: ReadonlySet<string>, second: ReadonlySet<string>): string[] {
   const secondPrefixes = new Set([...second].filter((text) => !first.has(text)).flatMap(prefixesOf));
-  const shared = [...first]
+  const sharedPrefixes = [...first]
     .filter((text) => !second.has(text))
     .flatMap((text) => prefixesOf(text).findLast((prefix) => secondPrefixes.has(prefix)) ?? []);
-  return [...new Set(shared)].sort((a, b) => b.length - a.length);
+  return [...new Set(sharedPrefixes)].sort((a, b) => b.length - a.length);
 }
 
 function prefixesOf(text: string): string[] {
   return [...text.matchAll(/[-./:[]/g)].map(({ index }) => text.slice(0, index + 1));
 }
 
-function withoutSuffix(target: ObjectIdentity): string {
+function keyWithoutSuffix(target: ObjectIdentity): string {
   return keyOf(target.generateName === '' ? target : { ...target, name: `${target.generateName}*` });
 }
 
@@ -30,22 +30,22 @@ function withoutSuffix(target: ObjectIdentity): string {
  * of `kubelab shake`, even if object names are generated or random.
  */
 export class StableNames {
-  readonly #stable: ReadonlySet<string>;
+  readonly #stableKeys: ReadonlySet<string>;
   readonly #randomPrefixes: readonly string[];
 
   /** Compares two fault-free runs to find out which names are random. */
   constructor(firstRun: readonly Entry[] = [], secondRun: readonly Entry[] = firstRun) {
     const keysOf = (entries: readonly Entry[]) =>
-      new Set(entries.flatMap((entry) => (entry.is === 'change' ? [withoutSuffix(entry.target)] : [])));
+      new Set(entries.flatMap((entry) => (entry.is === 'change' ? [keyWithoutSuffix(entry.target)] : [])));
     const [firstKeys, secondKeys] = [keysOf(firstRun), keysOf(secondRun)];
-    this.#stable = new Set([...firstKeys].filter((key) => secondKeys.has(key)));
+    this.#stableKeys = new Set([...firstKeys].filter((key) => secondKeys.has(key)));
     this.#randomPrefixes = findRandomPrefixes(firstKeys, secondKeys).filter((prefix) => prefix.includes('/'));
   }
 
   /** `pods/default/web-*` */
   label(target: ObjectIdentity): string {
-    const key = withoutSuffix(target);
-    const prefix = this.#stable.has(key) ? undefined : this.#randomPrefixes.find((start) => key.startsWith(start));
+    const key = keyWithoutSuffix(target);
+    const prefix = this.#stableKeys.has(key) ? undefined : this.#randomPrefixes.find((start) => key.startsWith(start));
     return prefix === undefined ? key : `${prefix}*`;
   }
 

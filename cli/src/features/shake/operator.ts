@@ -26,7 +26,7 @@ export class Operator {
   /** Set when the command has exited on its own, until the next start or kill. */
   exitCode: number | undefined;
   readonly #options: OperatorOptions;
-  #tree: ProcessTree | undefined;
+  #processTree: ProcessTree | undefined;
   #exited: Promise<void> = Promise.resolve();
   readonly #partialLines = { stdout: '', stderr: '' };
 
@@ -42,11 +42,11 @@ export class Operator {
   }
 
   get isStarted(): boolean {
-    return this.#tree !== undefined;
+    return this.#processTree !== undefined;
   }
 
   isBusy(): boolean {
-    return this.#tree?.pid !== undefined && isBusy(this.#tree.pid);
+    return this.#processTree?.pid !== undefined && isBusy(this.#processTree.pid);
   }
 
   async start(): Promise<void> {
@@ -56,16 +56,16 @@ export class Operator {
       onOutput: (bytes, stream) =>
         this.#recordOutput(stream, decoders[stream].decode(bytes, { stream: true })),
     });
-    this.#tree = tree;
+    this.#processTree = tree;
     void tree.exited.then((code) => {
-      if (this.#tree === tree) this.exitCode = code;
+      if (this.#processTree === tree) this.exitCode = code;
     });
   }
 
   /** Sends SIGKILL immediately, and resolves when all processes are gone. Idempotent. */
   async kill(): Promise<void> {
-    this.#exited = this.#tree?.end(0) ?? this.#exited;
-    this.#tree = undefined;
+    this.#exited = this.#processTree?.end(0) ?? this.#exited;
+    this.#processTree = undefined;
     this.exitCode = undefined;
     await this.#exited;
     for (const stream of ['stdout', 'stderr'] as const) this.#recordOutput(stream, '\n');

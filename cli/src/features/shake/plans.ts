@@ -26,7 +26,7 @@ export function derivePlans(baseline: Baseline): Plan[] {
 
 function interleave(queues: readonly (readonly Plan[])[]): Plan[] {
   const length = Math.max(0, ...queues.map((queue) => queue.length));
-  return Array.from({ length }, (_, turn) => queues.flatMap((queue) => queue[turn] ?? [])).flat();
+  return Array.from({ length }, (_, index) => queues.flatMap((queue) => queue[index] ?? [])).flat();
 }
 
 /**

@@ -158,7 +158,7 @@ export class Recorder {
   }
 
   /** Describes the busiest object of a stage that does not settle. */
-  unrest(stableNames: StableNames): Difference {
+  describeUnsettled(stableNames: StableNames): Difference {
     const [busiestObject] = [...this.#repeatsByObject.values()].sort((a, b) => b.count - a.count);
     const object = busiestObject === undefined ? '' : stableNames.label(busiestObject.target);
     const cause =

@@ -13,7 +13,7 @@ export const listLinesMax = 10;
 export const outputLinesMax = 4;
 export const outputCharactersMax = 150;
 /** A line of a stack trace: indented, or a function's name as Go prints it. */
-export const stackLine = /^\s|^[\w.-]+\/\S+\.\S+$/;
+export const stackLinePattern = /^\s|^[\w.-]+\/\S+\.\S+$/;
 export const leadingTimePattern = /^\d{4}[-/]\d\d[-/]\d\d[T ][\d:.]+(Z|[+-][\d:]+)?\s+/;
 
 /**
@@ -26,7 +26,7 @@ export function exitCodeOf({ interrupted, findings, plans }: Report): number {
   return plans.some(({ outcome }) => outcome === 'passed') ? 0 : 3;
 }
 
-export function withOutput(message: string, output: readonly string[] = []): string {
+export function appendOperatorOutput(message: string, output: readonly string[] = []): string {
   if (output.length === 0) return `${message}\nThe operator printed nothing.`;
   return [message, "Last lines of the operator's output:", ...output.map((line) => `  ${line}`)].join('\n');
 }

@@ -16,7 +16,7 @@ import type { IgnoreRule } from './ignores.js';
 import { anyRequest, Injector } from './injector.js';
 import { Operator, type OperatorEnvironment, type OperatorOptions } from './operator.js';
 import { actionOf, Recorder } from './recorder.js';
-import { withOutput } from './report.js';
+import { appendOperatorOutput } from './report.js';
 import type { RunRequest } from './search.js';
 import { checkExpectation, stepOperations } from './steps.js';
 import { followStore } from './store-changes.js';
@@ -50,9 +50,9 @@ const busyTickMs = 2;
 /** The restart delay doubles with each exit in a stage, like a pod's backoff, but starts much lower. */
 const restartDelayMs = 100;
 const exitsMax = 5;
-const ticksPerRepetition = 4;
-const webhookFailure = /failed calling webhook|conversion webhook for/;
-const webhookDenial = /admission webhook .* denied the request/;
+const ticksPerRetry = 4;
+const webhookFailurePattern = /failed calling webhook|conversion webhook for/;
+const webhookDenialPattern = /admission webhook .* denied the request/;
 const scenarioUser = { name: 'kubelab:shake', groups: ['system:masters', 'system:authenticated'] };
 
 /** Thrown to end a run that differs from the baseline. */
@@ -89,8 +89,8 @@ class ScenarioRun {
   readonly #operator: Operator;
   readonly #recorder: Recorder;
   readonly #injector: Injector | undefined;
-  readonly #timeoutMs: number;
-  readonly #stopped = new AbortController();
+  readonly #idleTimeoutMs: number;
+  readonly #stopController = new AbortController();
   readonly #awaitedWatches = new Set<string>();
   readonly #pausesMs = new Map<number, number>();
   #lastCounts = { activity: 0, changes: 0 };
@@ -112,7 +112,7 @@ class ScenarioRun {
     );
     this.#operator = operator;
     this.#recorder = new Recorder(settings.ignores, () => this.#nowMs());
-    this.#timeoutMs = settings.idleTimeoutMs * timeoutFactor;
+    this.#idleTimeoutMs = settings.idleTimeoutMs * timeoutFactor;
     this.#injector =
       plan &&
       new Injector(plan, {
@@ -129,9 +129,9 @@ class ScenarioRun {
     const stopObserving = apiFaultsOf(this.#cluster).observe(this.#settings.identity.user, this.#createObserver());
     let differences: readonly Difference[] = [];
     try {
-      await followStore(internalsOf(this.#cluster).store, this.#stopped.signal, {
+      await followStore(internalsOf(this.#cluster).store, this.#stopController.signal, {
         onChange: (change) => this.#recorder.recordChange(change),
-        onError: (error) => this.#stopped.abort(error),
+        onError: (error) => this.#stopController.abort(error),
       });
       for (const stage of this.#baseline.stages) {
         await this.#runStage(stage);
@@ -142,7 +142,7 @@ class ScenarioRun {
       differences = error.differences;
     } finally {
       stopObserving();
-      this.#stopped.abort();
+      this.#stopController.abort();
       await this.#operator.kill();
     }
     const { entries, step: lastStep } = this.#recorder;
@@ -243,7 +243,7 @@ class ScenarioRun {
       } catch (error) {
         const message = error instanceof ApiError || error instanceof ManifestError ? error.message : '';
         const isRetryable =
-          webhookFailure.test(message) || (this.#injector?.hasFired && webhookDenial.test(message));
+          webhookFailurePattern.test(message) || (this.#injector?.hasFired && webhookDenialPattern.test(message));
         const isPastTimeout =
           this.#startingSinceMs === undefined && this.#nowMs() - startMs > this.#settings.timeoutMs;
         if (!isRetryable || isPastTimeout || (!isFirstAttempt && this.#hasTimedOut())) throw error;
@@ -251,7 +251,7 @@ class ScenarioRun {
       if (isFirstAttempt)
         this.#recorder.add({ is: 'note', text: 'a webhook failed the step, so it is retried' });
       if (this.#injector?.outlastsStage) this.#injector.release();
-      for (let ticks = 0; ticks < ticksPerRepetition; ticks += 1) await this.#tick();
+      for (let ticks = 0; ticks < ticksPerRetry; ticks += 1) await this.#tick();
     }
   }
 
@@ -265,14 +265,14 @@ class ScenarioRun {
     let heldSinceMs: number | undefined;
     while (this.#injector?.outlastsStage !== true) {
       await this.#tick();
-      const { holds, saw } = await this.#retryOnWebhookFailure(() => checkExpectation(this.#client, step.expectation));
+      const { holds, observation } = await this.#retryOnWebhookFailure(() => checkExpectation(this.#client, step.expectation));
       if (holds) {
         heldSinceMs ??= this.#nowMs();
         if (this.#nowMs() - heldSinceMs >= forMs) return;
         continue;
       }
       const isOverdue = this.#injector !== undefined || this.#nowMs() - startMs >= withinMs;
-      if (heldSinceMs !== undefined || (isOverdue && this.#hasTimedOut())) throw this.#stepFailure(step, saw);
+      if (heldSinceMs !== undefined || (isOverdue && this.#hasTimedOut())) throw this.#stepFailure(step, observation);
       this.#failIfUnsettled(startMs + withinMs);
     }
   }
@@ -317,7 +317,7 @@ class ScenarioRun {
   #hasTimedOut(): boolean {
     return (
       this.#injector?.isActive !== true &&
-      this.#idleMs >= this.#timeoutMs + this.#baseline.longestPauseMs(this.#recorder.step)
+      this.#idleMs >= this.#idleTimeoutMs + this.#baseline.longestPauseMs(this.#recorder.step)
     );
   }
 
@@ -339,7 +339,7 @@ class ScenarioRun {
   #failIfUnsettled(sinceMs: number): void {
     const isActive = this.#idleMs === 0 && this.#startingSinceMs === undefined;
     if (isActive && this.#nowMs() - sinceMs > this.#settings.timeoutMs)
-      throw new Differs([this.#recorder.unrest(this.#baseline.stableNames)]);
+      throw new Differs([this.#recorder.describeUnsettled(this.#baseline.stableNames)]);
   }
 
   /**
@@ -349,10 +349,10 @@ class ScenarioRun {
   async #tick(): Promise<void> {
     await this.#settings.world.timers.sleep(tickMs);
     this.#settings.signal.throwIfAborted();
-    this.#stopped.signal.throwIfAborted();
-    if (this.#recorder.isRunaway) throw new Differs([this.#recorder.unrest(this.#baseline.stableNames)]);
+    this.#stopController.signal.throwIfAborted();
+    if (this.#recorder.isRunaway) throw new Differs([this.#recorder.describeUnsettled(this.#baseline.stableNames)]);
     this.#releaseFaultIfDue();
-    await this.#supervise();
+    await this.#superviseOperator();
     const { activityCount, changeCount, step } = this.#recorder;
     if (changeCount !== this.#lastCounts.changes) {
       this.#pausesMs.set(step, Math.max(this.#pausesMs.get(step) ?? 0, this.#unchangedMs));
@@ -380,7 +380,7 @@ class ScenarioRun {
   }
 
   /** Restarts the operator, as the kubelet would. */
-  async #supervise(): Promise<void> {
+  async #superviseOperator(): Promise<void> {
     const { timeoutMs, world } = this.#settings;
     const { exitCode } = this.#operator;
     if (exitCode !== undefined) {
@@ -406,7 +406,7 @@ class ScenarioRun {
     const text = `the operator ${reason}`;
     await this.#operator.kill();
     if (this.#recorder.step === 0 && this.#injector === undefined)
-      throw new UsageError(withOutput(text, this.#operator.output), 2);
+      throw new UsageError(appendOperatorOutput(text, this.#operator.output), 2);
     throw new Differs([{ in: 'rest', object: '', path: '', text }]);
   }
 

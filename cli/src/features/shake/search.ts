@@ -11,12 +11,12 @@ import {
   type Failure,
   groupByCause,
   symptomOf,
-  timelineOf,
+  renderTimeline,
 } from './findings.js';
 import type { IgnoreRule } from './ignores.js';
 import { planText, stepsOfPlan } from './plan-text.js';
 import { derivePlans } from './plans.js';
-import { outcomeLabels, withOutput } from './report.js';
+import { outcomeLabels, appendOperatorOutput } from './report.js';
 
 /**
  * A run of the baseline's stages in a new cluster. Without a `plan`, this is a fault-free run, and `baseline`
@@ -74,7 +74,7 @@ class Search {
   readonly #failures = new Map<string, Failure[]>();
   #plans: readonly Plan[] = [];
   #baseline: Baseline;
-  #thirdRun: Promise<void> | undefined;
+  #thirdBaselineRun: Promise<void> | undefined;
 
   constructor(options: SearchOptions, tools: SearchTools) {
     this.#options = options;
@@ -94,7 +94,7 @@ class Search {
       title: this.#options.title,
       seconds: this.#secondsSince(this.#startMs),
       interrupted: signal.aborted,
-      varying: unsettledRun === undefined ? this.#baseline.varying() : [],
+      varying: unsettledRun === undefined ? this.#baseline.varyingFields() : [],
       plans: this.#plans.map(
         (plan) =>
           this.#results.get(plan) ?? {
@@ -111,9 +111,9 @@ class Search {
               group
                 .toSorted(compareBySimplicity)
                 .slice(0, 1)
-                .map((shortest) => this.#buildFinding(shortest, group)),
+                .map((shortestFailure) => this.#buildFinding(shortestFailure, group)),
             )
-          : [this.#buildFinding({ run: unsettledRun, steps: stepsOf(this.#baseline, unsettledRun) }, [])],
+          : [this.#buildFinding({ run: unsettledRun, steps: executedSteps(this.#baseline, unsettledRun) }, [])],
     };
   }
 
@@ -125,14 +125,14 @@ class Search {
     const [difference] = failedBaselineRun?.differences ?? [];
     if (difference?.in === 'step')
       throw new UsageError(
-        withOutput(`the scenario fails without faults: ${difference.text}`, failedBaselineRun?.output),
+        appendOperatorOutput(`the scenario fails without faults: ${difference.text}`, failedBaselineRun?.output),
         2,
       );
     if (failedBaselineRun !== undefined) return;
     const [firstRun] = this.#baseline.runs;
     if (!firstRun?.entries.some((entry) => entry.is === 'write' && entry.hadEffect))
       throw new UsageError(
-        withOutput(
+        appendOperatorOutput(
           'the operator changed no object in this scenario, so there is nothing to compare; if it is slow, add a wait step',
           firstRun?.output,
         ),
@@ -148,19 +148,19 @@ class Search {
   }
 
   async #recordBaseline(stages: readonly Stage[]): Promise<Baseline> {
-    const singleRunBaseline = await this.#withRun(new Baseline(stages, [], this.#options.ignores));
-    return findFailedRun(singleRunBaseline) === undefined ? this.#withRun(singleRunBaseline) : singleRunBaseline;
+    const singleRunBaseline = await this.#addBaselineRun(new Baseline(stages, [], this.#options.ignores));
+    return findFailedRun(singleRunBaseline) === undefined ? this.#addBaselineRun(singleRunBaseline) : singleRunBaseline;
   }
 
-  async #withRun(baseline: Baseline): Promise<Baseline> {
+  async #addBaselineRun(baseline: Baseline): Promise<Baseline> {
     const run = await this.#tools.run({ baseline });
     return new Baseline(baseline.stages, [...baseline.runs, run], this.#options.ignores);
   }
 
   async #runWorker(queue: Plan[]): Promise<void> {
-    const share = () => (this.#options.shrinks && this.#failures.size > 0 ? 1 - shrinkingShare : 1);
+    const budgetShare = () => (this.#options.shrinks && this.#failures.size > 0 ? 1 - shrinkingShare : 1);
     try {
-      for (let plan = queue.shift(); plan !== undefined && this.#hasTime(share()); plan = queue.shift()) {
+      for (let plan = queue.shift(); plan !== undefined && this.#hasTime(budgetShare()); plan = queue.shift()) {
         const startMs = this.#tools.nowMs();
         const [outcome, reason] = await this.#testPlan(plan);
         const seconds = this.#secondsSince(startMs);
@@ -178,20 +178,20 @@ class Search {
   async #testPlan(plan: Plan): Promise<[Outcome, reason: string]> {
     const firstRun = await this.#tools.run({ baseline: this.#baseline, plan });
     const [difference] = firstRun.differences;
-    if (difference === undefined) return withoutDifference(firstRun);
+    if (difference === undefined) return outcomeOfCleanRun(firstRun);
     if (firstRun.hasFired && this.#failures.has(symptomOf(firstRun.differences)))
       return this.#recordFailure(plan, firstRun);
     // Adds a third baseline run, because two runs can agree by chance on a value that varies.
-    this.#thirdRun ??= this.#withRun(this.#baseline).then((extendedBaseline) => {
+    this.#thirdBaselineRun ??= this.#addBaselineRun(this.#baseline).then((extendedBaseline) => {
       if (findFailedRun(extendedBaseline) === undefined) this.#baseline = extendedBaseline;
     });
-    await this.#thirdRun;
+    await this.#thirdBaselineRun;
     const confirmationRun = await this.#tools.run({
       baseline: this.#baseline,
       plan,
       timeoutFactor: confirmationFactor,
     });
-    if (!firstRun.hasFired && confirmationRun.differences.length === 0) return withoutDifference(confirmationRun);
+    if (!firstRun.hasFired && confirmationRun.differences.length === 0) return outcomeOfCleanRun(confirmationRun);
     if (!firstRun.hasFired) return ['inconclusive', `the state differed before the fault: ${difference.text}`];
     const differences = confirmationRun.hasFired ? commonDifferences(firstRun.differences, confirmationRun.differences) : [];
     if (differences.length > 0) return this.#recordFailure(plan, { ...confirmationRun, differences });
@@ -203,7 +203,7 @@ class Search {
 
   #recordFailure(plan: Plan, run: Run): [Outcome, reason: string] {
     const symptom = symptomOf(run.differences);
-    const failure = { plan, run, steps: stepsOf(this.#baseline, run) };
+    const failure = { plan, run, steps: executedSteps(this.#baseline, run) };
     this.#failures.set(symptom, [...(this.#failures.get(symptom) ?? []), failure]);
     return ['differs', run.differences[0]?.text ?? ''];
   }
@@ -213,12 +213,12 @@ class Search {
    * scenario needs its own baseline.
    */
   async #shrink(group: readonly Failure[]): Promise<void> {
-    const [shortest] = group.toSorted(compareBySimplicity);
-    if (shortest === undefined) return;
-    const { plan } = shortest;
-    const symptom = symptomOf(shortest.run.differences);
-    let { steps } = shortest;
-    const requiredSteps = [0, shortest.run.lastStep, ...stepsOfPlan(plan)];
+    const [shortestFailure] = group.toSorted(compareBySimplicity);
+    if (shortestFailure === undefined) return;
+    const { plan } = shortestFailure;
+    const symptom = symptomOf(shortestFailure.run.differences);
+    let { steps } = shortestFailure;
+    const requiredSteps = [0, shortestFailure.run.lastStep, ...stepsOfPlan(plan)];
     for (const omittedStep of steps.filter((step) => !requiredSteps.includes(step)).reverse()) {
       if (!this.#hasTime(1)) {
         this.#tools.progress(`No time is left to reproduce '${planText(plan)}' with fewer steps`);
@@ -231,7 +231,7 @@ class Search {
       if (findFailedRun(baseline) !== undefined) continue;
       const run = await this.#tools.run({ baseline, plan });
       if (!run.hasFired || symptomOf(run.differences) !== symptom) continue;
-      steps = stepsOf(baseline, run);
+      steps = executedSteps(baseline, run);
       this.#failures.get(symptom)?.push({ plan, run, steps });
     }
   }
@@ -245,14 +245,14 @@ class Search {
       plans: [...new Set(group.map((failure) => planText(failure.plan)))],
       steps,
       differences: run.differences,
-      story: timelineOf(run),
+      story: renderTimeline(run),
       output: run.output,
       command: this.#tools.commandFor(plan, steps),
     };
   }
 
-  #hasTime(share: number): boolean {
-    return this.#tools.nowMs() - this.#startMs < this.#options.budgetMs * share;
+  #hasTime(budgetShare: number): boolean {
+    return this.#tools.nowMs() - this.#startMs < this.#options.budgetMs * budgetShare;
   }
 
   #secondsSince(startMs: number): number {
@@ -260,7 +260,7 @@ class Search {
   }
 }
 
-function withoutDifference({ hasFired }: Run): [Outcome, reason: string] {
+function outcomeOfCleanRun({ hasFired }: Run): [Outcome, reason: string] {
   return hasFired
     ? ['passed', '']
     : ['notFired', 'the request or event that triggers the fault did not occur'];
@@ -270,6 +270,6 @@ function findFailedRun({ runs }: Baseline): Run | undefined {
   return runs.find(({ differences }) => differences.length > 0);
 }
 
-function stepsOf({ stages }: Baseline, { lastStep }: Run): number[] {
+function executedSteps({ stages }: Baseline, { lastStep }: Run): number[] {
   return stages.map(({ step }) => step).filter((step) => step <= lastStep);
 }

@@ -29,10 +29,10 @@ export function stagesOf(file: string, steps: readonly Step[]): Stage[] {
 /** Returns stage 0, which starts the operator, and the stages that begin with the given step numbers. */
 export function selectStages(stages: readonly Stage[], steps: readonly number[]): Stage[] {
   const stageSteps = stages.map(({ step }) => step);
-  const unknown = steps.find((step) => !stageSteps.includes(step));
-  if (unknown !== undefined)
+  const unknownStep = steps.find((step) => !stageSteps.includes(step));
+  if (unknownStep !== undefined)
     throw new UsageError(
-      `step ${unknown} is not among the steps that change objects: ${stageSteps.slice(1).join(', ')}`,
+      `step ${unknownStep} is not among the steps that change objects: ${stageSteps.slice(1).join(', ')}`,
       2,
     );
   return stages.filter(({ step }) => step === 0 || steps.includes(step));

@@ -19,10 +19,10 @@ interface Group extends Counts {
   fields?: ReadonlyMap<string, string>;
 }
 
-const uid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
+const uidPattern = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/g;
 const ipPattern = /\b\d{1,3}(?:\.\d{1,3}){3}\b/g;
 const timestampPattern = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(?:\.\d+)?(?:Z| ?[+-]\d\d:?\d\d)?/g;
-const tokenVolume = /kube-api-access-[a-z0-9]{5}/g;
+const tokenVolumePattern = /kube-api-access-[a-z0-9]{5}/g;
 const scheduledResources = /^(pods|endpoints|endpointslices\.discovery\.k8s\.io)$/;
 
 /**
@@ -33,7 +33,7 @@ const scheduledResources = /^(pods|endpoints|endpointslices\.discovery\.k8s\.io)
  */
 export class State {
   /** Labels of the groups that have changed after the cluster's start. Only those need to be compared. */
-  readonly touched = new Set<string>();
+  readonly changedLabels = new Set<string>();
   readonly #groups = new Map<string, Group>();
   readonly #placeholders = new Map<string, string>();
   readonly #generatedNamePattern: RegExp | undefined;
@@ -81,7 +81,7 @@ export class State {
   #applyChange(label: string, { step, type, target, object }: Change): void {
     const group = this.#groups.get(label) ?? { existence: 0, creations: 0, deletions: 0, members: new Map() };
     this.#groups.set(label, group);
-    if (step >= 0) this.touched.add(label);
+    if (step >= 0) this.changedLabels.add(label);
     if (type === 'ADDED') group.creations += 1;
     if (type === 'DELETED') {
       group.deletions += 1;
@@ -114,10 +114,10 @@ export class State {
     const toPlaceholder = (match: string) => this.#placeholders.get(match) ?? match;
     const textWithStableNames = this.#generatedNamePattern === undefined ? text : text.replace(this.#generatedNamePattern, toPlaceholder);
     return textWithStableNames
-      .replace(uid, toPlaceholder)
+      .replace(uidPattern, toPlaceholder)
       .replace(ipPattern, toPlaceholder)
       .replace(timestampPattern, '<time>')
-      .replace(tokenVolume, 'kube-api-access-*');
+      .replace(tokenVolumePattern, 'kube-api-access-*');
   }
 }
 

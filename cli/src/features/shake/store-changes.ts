@@ -34,10 +34,10 @@ export async function followStore(
   signal: AbortSignal,
   { onChange, onError }: { onChange(change: StoreChange): void; onError(error: unknown): void },
 ): Promise<void> {
-  const emitChange = (type: ChangeType, stored: KeyValue, revision: number) => {
-    const [, , group = '', plural = ''] = decoder.decode(stored.key).split('/');
+  const emitChange = (type: ChangeType, storedEntry: KeyValue, revision: number) => {
+    const [, , group = '', plural = ''] = decoder.decode(storedEntry.key).split('/');
     const resource = resourceOf({ group: group === 'core' ? '' : group, resource: plural });
-    const object: unknown = JSON.parse(decoder.decode(stored.value));
+    const object: unknown = JSON.parse(decoder.decode(storedEntry.value));
     if (isKubeObject(object)) onChange({ type, resource, object, revision });
   };
   const { header, kvs } = await store.range(allObjects);

@@ -76,10 +76,10 @@ export async function createWebhookClusterStarter(
   { disk, clock, random }: World,
   { options, objects, picksPorts }: { options: StartOptions; objects: InitialObjects; picksPorts: boolean },
 ): Promise<() => Promise<OperatorCluster>> {
-  const validity = () => ({ nowMs: clock.nowMs(), days: 30, serialNumber: random.bytes(16) });
-  const authority = await createAuthority('kubelab-shake', validity());
+  const newValidity = () => ({ nowMs: clock.nowMs(), days: 30, serialNumber: random.bytes(16) });
+  const authority = await createAuthority('kubelab-shake', newValidity());
   const subject = { commonName: 'operator', organizations: [], hosts: [host, 'localhost'] };
-  const { certPem, keyPem } = await issueCertificate(authority, subject, validity());
+  const { certPem, keyPem } = await issueCertificate(authority, subject, newValidity());
   const caBundle = Buffer.from(authority.certPem).toString('base64');
   let offset = random.int(webhookPorts.count);
   const findFreePort = async () => {
@@ -103,8 +103,8 @@ export async function createWebhookClusterStarter(
     }
     const cluster = await startCluster({ ...options, crds, manifests });
     // The cluster removes its folder when it stops.
-    const temporary = join(dirname(cluster.kubeconfig.path), 'tmp');
-    const folder = join(temporary, certificateFolder);
+    const tempDirectory = join(dirname(cluster.kubeconfig.path), 'tmp');
+    const folder = join(tempDirectory, certificateFolder);
     try {
       await disk.makeDirectory(folder, { private: true });
       await disk.writeFileAtomic(join(folder, 'tls.crt'), certPem);
@@ -114,6 +114,6 @@ export async function createWebhookClusterStarter(
       throw error;
     }
     const placeholders = { [portPlaceholder]: String(port), '{webhook-cert-dir}': folder };
-    return { cluster, placeholders, env: { TMPDIR: temporary, TMP: temporary } };
+    return { cluster, placeholders, env: { TMPDIR: tempDirectory, TMP: tempDirectory } };
   };
 }

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { codeOf } from '@kubelab/world/helpers';
 
 /** Criteria that identify all processes that a spawned command has started. */
-export interface TreeTraits {
+export interface TreeCriteria {
   /** Processes that are known to belong to the command. */
   readonly pids: readonly number[];
   /** The process group, if the command has its own. */
@@ -12,7 +12,7 @@ export interface TreeTraits {
    * An environment variable that only the command's processes have. It identifies daemonized processes, on
    * Linux only.
    */
-  readonly variable: string;
+  readonly markerVariable: string;
 }
 
 interface ProcessRow {
@@ -24,12 +24,12 @@ interface ProcessRow {
 }
 
 /** Returns the running processes that match any of the criteria, and their descendants. Not for Windows. */
-export function findTree({ pids, group, variable }: TreeTraits): ProcessRow[] {
+export function findTree({ pids, group, markerVariable }: TreeCriteria): ProcessRow[] {
   const isLinux = process.platform === 'linux';
   const rows = isLinux ? listFromProc() : listFromPs();
   const tree = new Set(rows.filter((row) => pids.includes(row.pid) || row.group === group));
   for (const row of isLinux ? possibleOrphans(rows) : [])
-    if (readProc(row.pid, 'environ')?.includes(`${variable}=`) === true) tree.add(row);
+    if (readProc(row.pid, 'environ')?.includes(`${markerVariable}=`) === true) tree.add(row);
   // The loop also visits the rows that it adds.
   for (const { pid } of tree) for (const row of rows) if (row.parent === pid) tree.add(row);
   return [...tree];

@@ -58,26 +58,26 @@ export function exitCodeOfSignal(signal: NodeJS.Signals): number {
 export async function startProcessTree(options: ProcessTreeOptions): Promise<ProcessTree> {
   const { onOutput } = options;
   const [program = '', ...args] = options.command;
-  const variable = `KUBELAB_RUN_${randomBytes(8).toString('hex')}`;
+  const markerVariable = `KUBELAB_RUN_${randomBytes(8).toString('hex')}`;
   const detached = options.sharesTerminal !== true && process.platform !== 'win32';
   let child: ChildProcess;
   try {
     child = spawn(program, args, {
       cwd: options.directory,
-      env: { ...options.env, [variable]: '1' },
+      env: { ...options.env, [markerVariable]: '1' },
       stdio: onOutput === undefined ? 'inherit' : ['ignore', 'pipe', 'pipe'],
       detached,
     });
     await once(child, 'spawn');
   } catch (error) {
-    throw startError(program, error);
+    throw toStartError(program, error);
   }
   child.stdout?.on('data', (bytes: Buffer) => onOutput?.(bytes, 'stdout'));
   child.stderr?.on('data', (bytes: Buffer) => onOutput?.(bytes, 'stderr'));
-  return new SpawnedTree(child, variable, detached ? child.pid : undefined);
+  return new SpawnedTree(child, markerVariable, detached ? child.pid : undefined);
 }
 
-function startError(program: string, error: unknown): UsageError {
+function toStartError(program: string, error: unknown): UsageError {
   const code = error instanceof Error && 'code' in error ? error.code : error;
   if (code === 'ENOENT' || program === '') return new UsageError(`'${program}': command not found`, 127);
   return new UsageError(`'${program}' cannot be run: ${code === 'EACCES' ? 'permission denied' : code}`, 126);
@@ -92,10 +92,10 @@ class SpawnedTree implements ProcessTree {
   readonly #group: number | undefined;
   #termination: Promise<void> | undefined;
 
-  constructor(child: ChildProcess, variable: string, group: number | undefined) {
+  constructor(child: ChildProcess, markerVariable: string, group: number | undefined) {
     this.pid = child.pid;
     this.#child = child;
-    this.#markerVariable = variable;
+    this.#markerVariable = markerVariable;
     this.#group = group;
     this.exited = new Promise((resolve) => {
       child.once('exit', (code, signal) => resolve(signal === null ? (code ?? 1) : exitCodeOfSignal(signal)));
@@ -144,7 +144,7 @@ class SpawnedTree implements ProcessTree {
     const { pid, exitCode, signalCode } = this.#child;
     const rootPids = pid !== undefined && exitCode === null && signalCode === null ? [pid] : [];
     if (process.platform === 'win32') return rootPids;
-    const rows = findTree({ pids: [...rootPids, ...previousPids], group: this.#group, variable: this.#markerVariable });
+    const rows = findTree({ pids: [...rootPids, ...previousPids], group: this.#group, markerVariable: this.#markerVariable });
     return rows.map((row) => row.pid);
   }
 }

@@ -39,7 +39,7 @@ export interface Target {
   readonly label: string;
 }
 
-export async function targetOf(
+export async function resolveTarget(
   client: Client,
   object: KubeObject,
   defaultNamespace: string,
@@ -70,10 +70,10 @@ export async function applyTarget(
   span?.rename(`apply ${target.label}`);
   span?.set('url.path', objectPath(target.kind, target.namespace, target.object.metadata.name));
   const trace = span?.traceparent;
-  const where = { namespace: target.namespace, name: target.object.metadata.name };
+  const objectRef = { namespace: target.namespace, name: target.object.metadata.name };
   for (;;) {
     try {
-      await applyManifest(client.for(target.kind), where, target.object, {
+      await applyManifest(client.for(target.kind), objectRef, target.object, {
         trace,
         fieldManager: 'kubelab-trace',
       });

@@ -14,7 +14,7 @@ const applyTimeouts: QueryOptions = { timeoutMs: 5_000, connectedTimeoutMs: 10_0
 export interface CollectedSpans {
   readonly spans: readonly SpanRecord[];
   /** The components that did not respond. */
-  readonly silent: readonly string[];
+  readonly unresponsiveNames: readonly string[];
 }
 
 /** Collects a trace's spans from all components, adds `localSpans`, and removes duplicates. */
@@ -24,9 +24,9 @@ export async function collectSpans(
   traceId: string,
   localSpans: readonly SpanRecord[] = [],
 ): Promise<CollectedSpans> {
-  const { spans, silent } = await collectTraces(host, cluster, [traceId], applyTimeouts);
+  const { spans, unresponsiveNames } = await collectTraces(host, cluster, [traceId], applyTimeouts);
   const byId = new Map([...localSpans, ...spans].map((span) => [span.spanId, span]));
-  return { spans: [...byId.values()].sort((a, b) => a.startMs - b.startMs), silent };
+  return { spans: [...byId.values()].sort((a, b) => a.startMs - b.startMs), unresponsiveNames };
 }
 
 /** Collects the spans of several traces over one connection to each component. */
@@ -40,7 +40,7 @@ export async function collectTraces(
   }: QueryOptions & { isQueried?: (spec: ComponentSpec) => boolean } = {},
 ): Promise<CollectedSpans> {
   const specs = traceIds.length === 0 ? [] : components(knownCluster.cluster).filter(isQueried);
-  const { values, missing } = await withQueries(host.wireContext('kubelab-trace'), knownCluster, (queries) =>
+  const { values, missing } = await withQueries(host.createWireContext('kubelab-trace'), knownCluster, (queries) =>
     queries.queryAll(
       specs,
       (client, callOptions) =>
@@ -53,7 +53,7 @@ export async function collectTraces(
     ),
   );
   const spans = values.flatMap(({ value }) => value.flatMap(({ head }) => head)).filter(isSpan);
-  return { spans, silent: missing.map(({ name }) => name) };
+  return { spans, unresponsiveNames: missing.map(({ name }) => name) };
 }
 
 function isSpan(value: unknown): value is SpanRecord {

@@ -17,7 +17,7 @@ export interface FeedOptions {
    * Processes a batch. Returns the time of its latest record, from which the feed
    * continues after an interruption.
    */
-  readonly take: (head: unknown) => number;
+  readonly onBatch: (head: unknown) => number;
 }
 
 /**
@@ -25,7 +25,7 @@ export interface FeedOptions {
  * the component is available again after an interruption.
  */
 export async function readFeed(timers: Timers, client: WireClient, options: FeedOptions): Promise<void> {
-  const { method, signal, take, contentsOf } = options;
+  const { method, signal, onBatch, contentsOf } = options;
   let since = options.sinceMs;
   while (!signal.aborted) {
     const stream = client.openStream(
@@ -34,7 +34,7 @@ export async function readFeed(timers: Timers, client: WireClient, options: Feed
       { deadlineMs: Number.POSITIVE_INFINITY, signal },
     );
     try {
-      for await (const message of stream) since = Math.max(since, take(message.head));
+      for await (const message of stream) since = Math.max(since, onBatch(message.head));
     } catch (error) {
       if (!(error instanceof WireError)) throw error; // The connection was lost. The loop reconnects.
     }

@@ -43,12 +43,12 @@ export class LiveMessages {
     const reportedCounts = new MessageCounts();
     for (const record of lastBatch) reportedCounts.add(record);
     const [batchStartMs = 0, batchEndMs = 0] = [lastBatch[0]?.timeMs, lastBatch.at(-1)?.timeMs];
-    const unreported = receiverRecords
+    const unreportedRecords = receiverRecords
       .splice(0)
       .filter((record) => record.timeMs >= batchStartMs && !reportedCounts.remove(record) && record.timeMs >= batchEndMs);
     const substitutes = new MessageCounts();
-    for (const record of unreported) substitutes.add(record);
+    for (const record of unreportedRecords) substitutes.add(record);
     this.#substitutes.set(name, substitutes);
-    return unreported;
+    return unreportedRecords;
   }
 }

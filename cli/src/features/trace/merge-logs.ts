@@ -6,12 +6,12 @@ import type { MessageLog, MessageRecord } from '@kubelab/telemetry';
  */
 export function mergeLogs(
   logs: ReadonlyMap<string, MessageLog>,
-  stored: readonly MessageRecord[],
+  storedRecords: readonly MessageRecord[],
 ): MessageRecord[] {
   const isInLog = (name: string, { timeMs }: MessageRecord) =>
     timeMs >= (logs.get(name)?.sinceMs ?? Number.POSITIVE_INFINITY);
   const allRecords = [
-    ...stored.filter((record) => !isInLog(reporterOf(record), record)),
+    ...storedRecords.filter((record) => !isInLog(reporterOf(record), record)),
     ...[...logs.values()].flatMap(({ records }) => records),
   ];
   const inFlightMessages = new MessageCounts();
@@ -41,11 +41,11 @@ function sortCausally(records: MessageRecord[]): MessageRecord[] {
  * request.
  */
 function orderWithinMillisecond(records: readonly MessageRecord[]): MessageRecord[] {
-  const unsent = new MessageCounts();
+  const pendingSends = new MessageCounts();
   const inFlightMessages = new MessageCounts();
-  for (const record of records) if (record.direction === 'send') unsent.add(record);
+  for (const record of records) if (record.direction === 'send') pendingSends.add(record);
   const canBeNext = (record: MessageRecord | undefined) =>
-    record !== undefined && (record.direction === 'send' || inFlightMessages.has(record) || !unsent.has(record));
+    record !== undefined && (record.direction === 'send' || inFlightMessages.has(record) || !pendingSends.has(record));
   const stacks = groupBy(records, reporterOf).map((log) => log.reverse());
   const orderedRecords: MessageRecord[] = [];
   for (;;) {
@@ -55,7 +55,7 @@ function orderWithinMillisecond(records: readonly MessageRecord[]): MessageRecor
     if (record === undefined) return orderedRecords;
     orderedRecords.push(record);
     if (record.direction === 'receive') inFlightMessages.remove(record);
-    else if (unsent.remove(record)) inFlightMessages.add(record);
+    else if (pendingSends.remove(record)) inFlightMessages.add(record);
   }
 }
 

@@ -9,7 +9,7 @@ import { withQueryTimeout } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 
 /** Limit of revisions that are read from the store, starting with the latest. */
-const storedMax = 50;
+const etcdReadsMax = 50;
 /** No further revisions are read after this time. Each read can be slow on a busy store. */
 const readingMsMax = 10_000;
 
@@ -96,7 +96,7 @@ export interface ObjectStates {
 }
 
 /** Returns the states that history-0 has recorded, and fills the gaps from etcd. */
-export async function statesOf(sources: Sources): Promise<ObjectStates> {
+export async function reconstructStates(sources: Sources): Promise<ObjectStates> {
   const revisionChain = await buildRevisionChain(sources);
   inferVersions(revisionChain);
   const states: StoredState[] = [];
@@ -129,7 +129,7 @@ export function isUpToDate({ records }: ObjectRevisions, current: Sources['curre
 function missingHistoryReason({ recordedRevisions, store }: Sources): string {
   if (recordedRevisions.hasOlder) return 'only the latest revisions are shown';
   if (recordedRevisions.records.length > 0) return 'earlier revisions are no longer stored';
-  return store?.problem ?? `only the latest ${storedMax} revisions are shown`;
+  return store?.problem ?? `only the latest ${etcdReadsMax} revisions are shown`;
 }
 
 async function buildRevisionChain({ recordedRevisions, currentEntry, store }: Sources): Promise<RevisionLink[]> {
@@ -140,7 +140,7 @@ async function buildRevisionChain({ recordedRevisions, currentEntry, store }: So
   });
   // The store is not read for Leases, because their many renewals would bury the real changes.
   if (store === undefined || currentEntry === undefined || recordedRevisions.records[0]?.resource === 'leases') return revisionChain;
-  let remainingReads = storedMax;
+  let remainingReads = etcdReadsMax;
   /**
    * Inserts the revision `newestEntry` and its predecessors from etcd, until it reaches a revision that is already
    * in `revisionChain`.

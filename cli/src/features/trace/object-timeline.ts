@@ -16,7 +16,7 @@ import {
   KeyRevisionReader,
   type ObjectStates,
   type StoredState,
-  statesOf,
+  reconstructStates,
 } from './object-states.js';
 
 /** The maximum number of revisions to request from history-0. */
@@ -80,7 +80,7 @@ async function resolveObject({ host, cluster, options, history }: TimelineReques
     ? undefined
     : await history?.query<ChangeList>('changes', { name });
   const change = recordedChanges?.changes.findLast(({ group, resource, kind, namespace }) => {
-    const kindAliases = [resource, kind.toLowerCase()].flatMap((short) => [short, `${short}.${group}`]);
+    const kindAliases = [resource, kind.toLowerCase()].flatMap((shortName) => [shortName, `${shortName}.${group}`]);
     return kindAliases.includes(kindName.toLowerCase()) && ['', options.namespace].includes(namespace);
   });
   if (change !== undefined) {
@@ -88,7 +88,7 @@ async function resolveObject({ host, cluster, options, history }: TimelineReques
     return { place: { group, resource, namespace, name }, singular: kind.toLowerCase() };
   }
   const objectArgument = { text: options.object, namespace: options.namespace };
-  const { kind, namespace } = await resolveNamedObject(host.wireContext('kubelab-trace'), cluster, objectArgument);
+  const { kind, namespace } = await resolveNamedObject(host.createWireContext('kubelab-trace'), cluster, objectArgument);
   const { group } = kind.storedAs ?? kind;
   return { place: { group, resource: kind.resource, namespace, name }, singular: kind.singular };
 }
@@ -100,7 +100,7 @@ async function readStates({ host, cluster, history }: TimelineRequest, location:
       hasOlder: false,
     };
   const addresses = addressesOf(cluster.cluster, 'etcd-raft');
-  const connection = connectStore(host.wireContext('kubelab-trace'), { addresses, tls: cluster.tls });
+  const connection = connectStore(host.createWireContext('kubelab-trace'), { addresses, tls: cluster.tls });
   try {
     const store = new KeyRevisionReader(connection, keyOf(location), host.world);
     const currentEntry = await store.read();
@@ -109,7 +109,7 @@ async function readStates({ host, cluster, history }: TimelineRequest, location:
       await host.world.timers.sleep(reportDelayMs);
       recordedRevisions = await queryRevisions();
     }
-    return { ...(await statesOf({ recordedRevisions, currentEntry, store })), isStoreRead: currentEntry !== undefined };
+    return { ...(await reconstructStates({ recordedRevisions, currentEntry, store })), isStoreRead: currentEntry !== undefined };
   } finally {
     await connection.close();
   }

@@ -30,13 +30,13 @@ export class SeenMessageKinds {
   }): string {
     const { from, to, kind } = filter;
     const routes = [...this.#kindsByRoute];
-    const withKind =
+    const routesWithKind =
       kind === undefined
         ? []
         : routes
             .filter(([, kinds]) => [...kinds].some((known) => matchesKind(known, kind)))
             .map(([route]) => route);
-    if (withKind.length > 0) return `${kind} is sent here: ${shortList(withKind)}`;
+    if (routesWithKind.length > 0) return `${kind} is sent here: ${formatShortList(routesWithKind)}`;
     const matchesComponent = (name: string | undefined, part: string | undefined) =>
       name === undefined || componentKindOf(name) === part;
     const matchingRoutes = routes.filter(([route]) => {
@@ -44,10 +44,10 @@ export class SeenMessageKinds {
       return matchesComponent(from, sender) && matchesComponent(to, receiver);
     });
     if (matchingRoutes.length > 0)
-      return `kinds of messages there: ${shortList(matchingRoutes.flatMap(([, kinds]) => [...kinds]))}`;
+      return `kinds of messages there: ${formatShortList(matchingRoutes.flatMap(([, kinds]) => [...kinds]))}`;
     return routes.length === 0
       ? 'no component has sent anything'
-      : `messages are sent here: ${shortList(routes.map(([route]) => route))}`;
+      : `messages are sent here: ${formatShortList(routes.map(([route]) => route))}`;
   }
 }
 
@@ -55,7 +55,7 @@ function componentKindOf(name: string): string {
   return name.replace(/-\d+$/, '');
 }
 
-function shortList(items: readonly string[]): string {
+function formatShortList(items: readonly string[]): string {
   const unique = [...new Set(items)];
   const omitted = unique.length - listedItemsMax;
   return `${unique.slice(0, listedItemsMax).join(', ')}${omitted > 0 ? ` and ${omitted} more` : ''}`;

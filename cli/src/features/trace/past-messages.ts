@@ -13,7 +13,7 @@ export interface PastMessages {
   readonly logs: ReadonlyMap<string, MessageLog>;
   readonly missingComponents: readonly MissingComponent[];
   /** Undefined if history-0 did not respond. */
-  readonly stored: StoredMessages | undefined;
+  readonly storedMessages: StoredMessages | undefined;
 }
 
 const decoder = new TextDecoder();
@@ -40,8 +40,8 @@ export async function readPastMessages(
     queries.queryAll(specs, createLogQuery(kind)),
   ]);
   const logs = new Map(values.map(({ name, value }) => [name, value]));
-  const stored = history.values[0]?.value;
-  return { records: mergeLogs(logs, stored?.records ?? []), logs, missingComponents, stored };
+  const storedMessages = history.values[0]?.value;
+  return { records: mergeLogs(logs, storedMessages?.records ?? []), logs, missingComponents, storedMessages };
 }
 
 function createLogQuery(kind: string | undefined): QueryWork<MessageLog> {
@@ -60,14 +60,14 @@ function createLogQuery(kind: string | undefined): QueryWork<MessageLog> {
 
 /** Describes what the trace may lack, in the period from `shownSinceMs` on. */
 export function describeGaps(messages: PastMessages, filter: TraceFilter, shownSinceMs: number): string[] {
-  const { logs, stored } = messages;
+  const { logs, storedMessages } = messages;
   const missing = describeMissing(messages.missingComponents.filter(({ name }) => matchesComponent(name, filter.from)));
-  const sources = stored === undefined ? 'peers' : 'peers and history-0';
+  const sources = storedMessages === undefined ? 'peers' : 'peers and history-0';
   const notes = missing.map((text) => `${text}: showing the messages that ${sources} recorded`);
-  if (stored?.isTruncated)
+  if (storedMessages?.isTruncated)
     notes.push('older stored messages are omitted; select fewer with --kind, --from or --to');
   const isElection = [...electionKinds].some((kind) => kind.toLowerCase() === filter.kind?.toLowerCase());
-  if (isElection && stored !== undefined)
+  if (isElection && storedMessages !== undefined)
     return [...notes, ...describeMissingTerms(messages, filter, shownSinceMs)];
   const restartedSenders = new Set(
     messages.records
@@ -89,7 +89,7 @@ export function describeGaps(messages: PastMessages, filter: TraceFilter, shownS
       `some messages from before ${time} are missing, because components keep only their latest messages`,
     );
   }
-  if (stored === undefined)
+  if (storedMessages === undefined)
     notes.push(
       'without history-0, earlier elections and the last messages before earlier failures are missing',
     );

@@ -103,6 +103,6 @@ function flowState(flow: PodFlow, cuts: readonly PodCut[]): TrafficState {
       ? cuts.find((cut) => cut.blocks({ client: client.key, server: server.key }))?.id
       : undefined;
   const detail = flowText(flow, bytesText) + (faultId === undefined ? '' : `; fault ${faultId}`);
-  const unstalled = faultId === undefined ? 'open' : 'cut';
-  return { state: flow.stalled > 0 ? 'stalled' : unstalled, subject: flow.id, detail, flow, faultId };
+  const stateIfNotStalled = faultId === undefined ? 'open' : 'cut';
+  return { state: flow.stalled > 0 ? 'stalled' : stateIfNotStalled, subject: flow.id, detail, flow, faultId };
 }

@@ -28,7 +28,7 @@ interface PodTrafficOptions {
   readonly follow: boolean;
   readonly signal: AbortSignal;
   /** Receives each record. */
-  readonly take: (record: TrafficRecord) => void;
+  readonly onRecord: (record: TrafficRecord) => void;
   /** Called once for each data source (sockets, faults) that cannot be read. */
   readonly warn: (text: string) => void;
 }
@@ -38,15 +38,15 @@ interface PodTrafficOptions {
  * traffic. With `follow`, it then reports changes until `signal` aborts.
  */
 export async function readPodTraffic(options: PodTrafficOptions): Promise<void> {
-  const { pod, follow, signal, take, warn } = options;
+  const { pod, follow, signal, onRecord, warn } = options;
   const { clock, timers } = options.context.world;
   const traffic = new PodTraffic(pod);
-  const warned = new Set<string>();
+  const shownWarnings = new Set<string>();
   const warnOnce = (text: string) => (error: unknown) => {
     if (signal.aborted) return undefined;
     if (!(error instanceof WireError || error instanceof ApiError)) throw error;
-    if (!warned.has(text)) warn(`${text}: ${error.message}`);
-    warned.add(text);
+    if (!shownWarnings.has(text)) warn(`${text}: ${error.message}`);
+    shownWarnings.add(text);
     return undefined;
   };
   let blockingFaults: readonly PodCut[] = [];
@@ -57,7 +57,7 @@ export async function readPodTraffic(options: PodTrafficOptions): Promise<void> 
     ]);
     if (signal.aborted) return;
     blockingFaults = latestFaults ?? blockingFaults;
-    for (const record of traffic.takeChanges({ timeMs: clock.nowMs(), pods, blockingFaults })) take(record);
+    for (const record of traffic.takeChanges({ timeMs: clock.nowMs(), pods, blockingFaults })) onRecord(record);
     if (!follow) return;
     await timers.sleep(socketSampleMs, signal).catch(() => waitForAbort(signal));
   }

@@ -18,7 +18,7 @@ import { sleepUnlessAborted, readFeed } from './component-feed.js';
 import { parseMessageRecords } from './message-records.js';
 
 /** How long records are buffered, so that records from different components can be sorted by time. */
-const settleMs = 300;
+const reorderWindowMs = 300;
 const pendingMax = 100_000;
 /** The interval at which components and etcd members are polled for their status. */
 const statusPollMs = 500;
@@ -64,7 +64,7 @@ interface RecorderOptions {
   readonly supervisor: SupervisorClient;
   readonly startedAtMs: number;
   readonly writer: RecordingWriter;
-  readonly stop: AbortController;
+  readonly stopController: AbortController;
 }
 
 /**
@@ -83,9 +83,9 @@ export class Recorder {
   }
 
   startReaders(): Promise<void>[] {
-    const { specs, clients, startedAtMs, host, stop } = this.#options;
+    const { specs, clients, startedAtMs, host, stopController } = this.#options;
     const { timers } = host.world;
-    const feedOptions = { sinceMs: startedAtMs, signal: stop.signal };
+    const feedOptions = { sinceMs: startedAtMs, signal: stopController.signal };
     const componentClients = specs.flatMap(({ name }) => {
       const client = clients.get(name);
       return client === undefined ? [] : [client];
@@ -95,18 +95,18 @@ export class Recorder {
         readFeed(timers, client, {
           ...feedOptions,
           method: 'debug.messages',
-          take: (head) => this.#addMessages(head),
+          onBatch: (head) => this.#addMessages(head),
         }),
       ),
       ...componentClients.map((client) =>
         readFeed(timers, client, {
           ...feedOptions,
           method: 'debug.spans.follow',
-          take: (head) => this.#addSpans(head),
+          onBatch: (head) => this.#addSpans(head),
         }),
       ),
       ...this.#chaosClients().map((client) =>
-        readFeed(timers, client, { ...feedOptions, method: 'chaos.follow', take: (head) => this.#addFault(head) }),
+        readFeed(timers, client, { ...feedOptions, method: 'chaos.follow', onBatch: (head) => this.#addFault(head) }),
       ),
       this.#pollStates(),
     ];
@@ -114,22 +114,22 @@ export class Recorder {
 
   /** Writes the entries that have waited long enough, or all entries on the final flush. */
   flush(isFinal: boolean): void {
-    const { host, startedAtMs, writer, stop } = this.#options;
-    const settled = isFinal ? Number.POSITIVE_INFINITY : host.world.clock.nowMs() - startedAtMs - settleMs;
-    const dueEntries = this.#pendingEntries.filter(({ t }) => t <= settled).sort((a, b) => a.t - b.t);
-    this.#pendingEntries = this.#pendingEntries.filter(({ t }) => t > settled);
+    const { host, startedAtMs, writer, stopController } = this.#options;
+    const cutoffMs = isFinal ? Number.POSITIVE_INFINITY : host.world.clock.nowMs() - startedAtMs - reorderWindowMs;
+    const dueEntries = this.#pendingEntries.filter(({ t }) => t <= cutoffMs).sort((a, b) => a.t - b.t);
+    this.#pendingEntries = this.#pendingEntries.filter(({ t }) => t > cutoffMs);
     for (const entry of dueEntries) {
       if (!writer.add(entry)) continue;
       for (const kind of ['message', 'span', 'status', 'raft', 'fault', 'note'] as const)
         if (kind in entry) this.#counts[kind] += 1;
     }
-    if (writer.full) stop.abort();
+    if (writer.full) stopController.abort();
   }
 
   summary(): string {
     const { message, span, raft, fault } = this.#counts;
-    const size = this.#options.writer.bytes / 2 ** 20;
-    return `${message} messages, ${span} spans, ${raft} Raft states, ${fault} faults; ${size.toFixed(1)} MiB of text`;
+    const sizeMiB = this.#options.writer.bytes / 2 ** 20;
+    return `${message} messages, ${span} spans, ${raft} Raft states, ${fault} faults; ${sizeMiB.toFixed(1)} MiB of text`;
   }
 
   add(entry: RecordingEntry): void {
@@ -191,18 +191,18 @@ export class Recorder {
   }
 
   async #pollStates(): Promise<void> {
-    const { host, stop, supervisor } = this.#options;
-    while (!stop.signal.aborted) {
+    const { host, stopController, supervisor } = this.#options;
+    while (!stopController.signal.aborted) {
       const t = this.#currentOffset();
-      const [status, raft] = await Promise.all([this.#status(supervisor), this.#readRaftStatuses()]);
+      const [status, raft] = await Promise.all([this.#readStatuses(supervisor), this.#readRaftStatuses()]);
       this.add({ t, status });
       if (raft.length > 0) this.add({ t, raft });
-      await sleepUnlessAborted(host.world.timers, statusPollMs, stop.signal);
+      await sleepUnlessAborted(host.world.timers, statusPollMs, stopController.signal);
     }
   }
 
   /** Returns the states from the supervisor, or, if it does not respond, from each component. */
-  async #status(supervisor: SupervisorClient): Promise<readonly RecordedStatus[]> {
+  async #readStatuses(supervisor: SupervisorClient): Promise<readonly RecordedStatus[]> {
     try {
       return (await supervisor.status()).components;
     } catch (error) {

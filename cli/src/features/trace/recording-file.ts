@@ -51,7 +51,7 @@ function createGzipWriter(file: DiskFile): RecordingFile {
   const compressedParts: Uint8Array[] = [];
   let position = 0;
   gzip.on('data', (bytes: Uint8Array) => void compressedParts.push(bytes));
-  const save = async () => {
+  const writeCompressed = async () => {
     const parts = compressedParts.splice(0);
     await file.write(position, parts);
     position += parts.reduce((sum, part) => sum + part.byteLength, 0);
@@ -60,7 +60,7 @@ function createGzipWriter(file: DiskFile): RecordingFile {
     write: (text) => void gzip.write(text),
     flush: async () => {
       await new Promise<void>((flushed) => gzip.flush(syncFlush, flushed));
-      await save();
+      await writeCompressed();
     },
     close: async () => {
       const streamEnd = new Promise<void>((resolve, reject) => {
@@ -69,7 +69,7 @@ function createGzipWriter(file: DiskFile): RecordingFile {
       });
       gzip.end();
       await streamEnd;
-      await save();
+      await writeCompressed();
       await file.close();
     },
   };
@@ -100,7 +100,7 @@ async function* readContent(disk: Disk, path: string): AsyncIterable<Uint8Array>
     const size = await file.size();
     if (size > recordingBytesMax)
       throw new UsageError(`${path} has ${size} bytes; a recording has at most ${recordingBytesMax}`);
-    yield* path.endsWith('.gz') ? unzipped(path, readChunks(file, size)) : readChunks(file, size);
+    yield* path.endsWith('.gz') ? decompress(path, readChunks(file, size)) : readChunks(file, size);
   } finally {
     await file.close();
   }
@@ -110,7 +110,7 @@ async function* readChunks(file: DiskFile, size: number): AsyncIterable<Uint8Arr
   for (let offset = 0; offset < size; offset += chunkBytes) yield await file.read(offset, chunkBytes);
 }
 
-async function* unzipped(path: string, parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+async function* decompress(path: string, parts: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
   const gunzip = createGunzip({ finishFlush: syncFlush });
   const inputPump = (async () => {
     for await (const part of parts) if (!gunzip.write(part)) await waitForDrain(gunzip);

@@ -13,7 +13,7 @@ const observerPattern = /^(kubelab(-|$)|history-\d+$)/;
 const mutationPattern = /^(POST|PUT|PATCH|DELETE)\b/;
 const readPattern = /^(GET|store\.range)\b/;
 /** The reads that apiservers and etcd members make to serve a request. */
-const storeReads = /^(store\.range|ReadIndex)/;
+const storeReadPattern = /^(store\.range|ReadIndex)/;
 const writeKinds = ['store.txn', 'store.txn ok'];
 const replicationPattern = /^(AppendEntries|AppendEntriesReply|Commit)$/;
 /** A Raft replication message within this time of a write is attributed to that write. */
@@ -37,7 +37,7 @@ export class RoutineMessages {
   observe(record: MessageRecord): void {
     if (readPattern.test(record.kind)) {
       if (isObservation(record)) this.#observerReads.add(record.timeMs);
-      else if (!storeReads.test(record.kind) && !this.isRoutine(record)) this.#otherReads.add(record.timeMs);
+      else if (!storeReadPattern.test(record.kind) && !this.isRoutine(record)) this.#otherReads.add(record.timeMs);
     }
     if (!writeKinds.includes(record.kind)) return;
     (isRoutineMessage(record) ? this.#routineWrites : this.#otherWrites).add(record.timeMs);
@@ -58,7 +58,7 @@ export class RoutineMessages {
     if (isRoutineMessage(record)) return true;
     // Empty AAAA answers are routine: resolvers query both families, and most names have only one.
     if (kind === 'dns AAAA' && record.key.endsWith(' NODATA')) return true;
-    if (storeReads.test(kind) && !isObservation(record))
+    if (storeReadPattern.test(kind) && !isObservation(record))
       return this.#observerReads.hasTimeNear(timeMs) && !this.#otherReads.hasTimeNear(timeMs);
     return replicationPattern.test(kind) && this.#routineWrites.hasTimeNear(timeMs) && !this.#otherWrites.hasTimeNear(timeMs);
   }

@@ -105,14 +105,14 @@ function stepsBetween(
 export function formatTimeShares(steps: readonly PathStep[], totalMs: number): string {
   const msByComponent = new Map<string, number>();
   for (const { span, tookMs } of steps) {
-    const who = ownerOfTime(span);
-    msByComponent.set(who, (msByComponent.get(who) ?? 0) + tookMs);
+    const owner = ownerOfTime(span);
+    msByComponent.set(owner, (msByComponent.get(owner) ?? 0) + tookMs);
   }
   const shares = [...msByComponent]
-    .map(([who, ms]) => ({ who, percent: Math.round((100 * ms) / Math.max(totalMs, 1)) }))
+    .map(([owner, ms]) => ({ owner, percent: Math.round((100 * ms) / Math.max(totalMs, 1)) }))
     .filter(({ percent }) => percent > 0)
     .toSorted((a, b) => b.percent - a.percent);
-  return shares.map(({ who, percent }) => `${who} ${percent} %`).join(', ');
+  return shares.map(({ owner, percent }) => `${owner} ${percent} %`).join(', ');
 }
 
 /**

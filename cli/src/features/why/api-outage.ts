@@ -128,11 +128,11 @@ const queryRaftRole: QueryWork<unknown> = async (client, callOptions) =>
  */
 export function etcdProblem({ values, missing }: PartialResult<unknown>): string | undefined {
   const respondingCount = values.filter(({ value }) => value !== 'learner').length;
-  const voters = respondingCount + missing.length;
+  const voterCount = respondingCount + missing.length;
   const busyCount = missing.filter(({ reason }) => reason === 'busy').length;
-  if (voters === 0) return undefined;
-  if (respondingCount + busyCount <= voters / 2)
-    return `etcd has no quorum (${respondingCount} of ${voters} members responding)`;
+  if (voterCount === 0) return undefined;
+  if (respondingCount + busyCount <= voterCount / 2)
+    return `etcd has no quorum (${respondingCount} of ${voterCount} members responding)`;
   return busyCount > 0 || values.some(({ value }) => value === 'leader')
     ? undefined
     : 'etcd has no reachable leader';

@@ -37,7 +37,7 @@ export function noDecisionMessage(name: string, pod: DecisionsResponse['pod']): 
   return `pod ${name} has no scheduling decision yet: it waits for the scheduler "${pod.scheduler}"`;
 }
 
-export async function whatIfDecision(
+export async function queryWhatIfDecision(
   terminal: Terminal,
   session: WhySession,
   pod: KubeObject,
@@ -53,7 +53,7 @@ export async function whatIfDecision(
 }
 
 /** `pod` is NAMESPACE/NAME. Among standby schedulers, the one with the latest decision is used. */
-export async function schedulerDecisions(
+export async function querySchedulerDecisions(
   terminal: Terminal,
   session: WhySession,
   pod: string,

@@ -10,7 +10,7 @@ import {
   nameOf,
   type ObjectChange,
   refOf,
-  sourceOf,
+  findSpecOwner,
   type Target,
   type Traffic,
   trafficOfPort,
@@ -50,21 +50,21 @@ export async function diagnoseObject(
 ): Promise<Diagnosis> {
   const { lastKnown, nowMs } = evidence;
   const pods = await podsOf(evidence, target);
-  const serving = target.kind === 'Ingress' ? await backendPods(evidence, target) : pods;
+  const servingPods = target.kind === 'Ingress' ? await backendPods(evidence, target) : pods;
   const [directFindings, dependencies, configChanges] = await Promise.all([
     collectFindings(evidence, target, { pods, port }),
-    findFailingDependencies(evidence, serving),
-    findConfigChanges(evidence, serving),
+    findFailingDependencies(evidence, servingPods),
+    findConfigChanges(evidence, servingPods),
   ]);
   const findings = withDependencies(target, directFindings, dependencies.causes);
   const hasProblem = findings.some(isProblem);
   const causingChanges = findings.flatMap(({ changes }) => changes);
   const isService = target.kind === 'Service';
-  const owners = isService && hasProblem ? await Promise.all(pods.map((pod) => sourceOf(evidence, pod))) : [];
+  const owners = isService && hasProblem ? await Promise.all(pods.map((pod) => findSpecOwner(evidence, pod))) : [];
   const editableRefs = [...directFindings.flatMap(({ links }) => links), ...owners.map(refOf)].filter(
     ({ kind }) => kind === target.kind || !/^(Pod|ReplicaSet|Node|Kubelet|Component|Fault)$/.test(kind),
   );
-  const unexplained = causingChanges.every(({ isCircumstantial }) => isCircumstantial)
+  const candidateChanges = causingChanges.every(({ isCircumstantial }) => isCircumstantial)
     ? configChanges.filter((change) => !causingChanges.some((other) => isSameChange(change, other)))
     : [];
   const allTraffic = isService ? await evidence.traffic(`${target.namespace}/${target.name}`) : {};
@@ -74,11 +74,11 @@ export async function diagnoseObject(
     lastKnown,
     findings: lastKnown ? findings.map(markUnconfirmed) : findings,
     lastChange: causingChanges.length > 0 ? undefined : await findLastChange(evidence, editableRefs),
-    configurationChanges: unexplained,
+    configurationChanges: candidateChanges,
     failures: traffic.failures,
     notes: [
       ...dependencies.notes,
-      ...oldSettingsNotes(serving, unexplained),
+      ...oldSettingsNotes(servingPods, candidateChanges),
       ...trafficNotes(traffic, { nowMs, works: !hasProblem }),
       ...(await podNotes(evidence, pods, findings)),
       ...clusterNotes(evidence, findings),

@@ -8,7 +8,7 @@ import {
   diagnoseNotReady,
   appendProbableCause,
   refOf,
-  worst,
+  mostSevere,
 } from '@kubelab/history-service/diagnosis';
 import { impactOn } from './fault-scope.js';
 import type { LiveEvidence } from './read-evidence.js';
@@ -91,5 +91,5 @@ export async function findPodDisruption(
   const nodeFinding = await findNodeDisruption(evidence, nodeName);
   if (nodeFinding !== undefined)
     findings.unshift(prependSymptom(ref, `is on ${nodeName}`, { ...nodeFinding, state: 'doubtful' }));
-  return worst(findings);
+  return mostSevere(findings);
 }

@@ -67,8 +67,8 @@ export function explainConnection(
   const policyIndex = new PolicyIndex(objects);
   const source = findSource(objects, policyIndex, { from, namespace });
   const targetNamespace = toNamespace ?? source.namespace;
-  const usesDefaultTargets = to === undefined && source.usual !== undefined;
-  const targets = usesDefaultTargets ? source.usual.targets : [parseTarget(to ?? '')];
+  const usesDefaultTargets = to === undefined && source.defaults !== undefined;
+  const targets = usesDefaultTargets ? source.defaults.targets : [parseTarget(to ?? '')];
   const resolvedTargets = targets.map((target) => {
     const isMissing =
       usesDefaultTargets &&
@@ -77,7 +77,7 @@ export function explainConnection(
     return destinationsOf(objects, policyIndex, { target, namespace: targetNamespace });
   });
   const problems = resolvedTargets.flatMap(({ problem }) => problem ?? []);
-  const unfiltered = new Set<string>();
+  const unfilteredNodes = new Set<string>();
   const bypassesService = targets.some(({ kind }) => kind !== 'service');
   const results = resolvedTargets
     .flatMap(({ destinations }) => destinations)
@@ -93,20 +93,20 @@ export function explainConnection(
       const verdict = allowed(policyIndex, { from: { pod: source.pod }, ...policyTarget, protocol });
       const enforcingNode = verdict.egress.allowed ? pod?.spec?.nodeName : source.pod.spec?.nodeName;
       const isDropped = bypassesService && !verdict.allowed;
-      if (isDropped && enforcingNode !== undefined && !canFilter(objects.nodes, enforcingNode)) unfiltered.add(enforcingNode);
+      if (isDropped && enforcingNode !== undefined && !canFilter(objects.nodes, enforcingNode)) unfilteredNodes.add(enforcingNode);
       return { ...destination, open: verdict.allowed && destination.problem === undefined, verdict };
     });
   return {
     from: source.name,
     to: usesDefaultTargets
-      ? source.usual.name
+      ? source.defaults.name
       : targets[0]?.kind === 'address'
         ? `${to}`
         : `${to} in ${targetNamespace}`,
     open: source.problem === undefined && results.some(({ open }) => open),
     problem: problems.length > 0 ? problems.join('; ') : source.problem,
     answers: deduplicate(results),
-    unfiltered: [...unfiltered],
+    unfiltered: [...unfilteredNodes],
   };
 }
 

@@ -10,7 +10,7 @@ import {
   refOf,
   servicesNamedBy,
   type Target,
-  worst,
+  mostSevere,
 } from '@kubelab/history-service/diagnosis';
 import { isFinished } from '@kubelab/network-policy';
 import { systemServices } from '@kubelab/telemetry/connections';
@@ -53,21 +53,21 @@ export async function findFailingDependencies(
 ): Promise<FailingDependencies> {
   const causes: Finding[] = [];
   const notes: string[] = [];
-  const visited = new Set<string>();
+  const visitedServers = new Set<string>();
   const sourcePods = new Set(pods.map(keyOf));
   const paths = (await findOutgoingEdges(evidence, pods)).map((edge): [Edge, ...Edge[]] => [edge]);
   // Each path lists its edges from the server back to the first client. The loop appends to `paths`.
   for (const path of paths) {
     const [edge] = path;
     const key = `${nameOf(edge.server)} ${edge.port?.name}`;
-    if (visited.has(key)) continue;
+    if (visitedServers.has(key)) continue;
     const servers = await podsOf(evidence, edge.server);
     if (servers.some((pod) => sourcePods.has(keyOf(pod)))) continue;
-    if (path.length > depthMax || visited.size >= dependenciesMax) {
-      notes.unshift(`Only the nearest ${visited.size} dependencies were checked`);
+    if (path.length > depthMax || visitedServers.size >= dependenciesMax) {
+      notes.unshift(`Only the nearest ${visitedServers.size} dependencies were checked`);
       break;
     }
-    visited.add(key);
+    visitedServers.add(key);
     const failure = await diagnoseEdge(evidence, edge, servers);
     for (const next of await findOutgoingEdges(evidence, servers)) paths.push([next, ...path]);
     if (failure === undefined) continue;
@@ -132,5 +132,5 @@ async function diagnoseEdge(
   const denial = service && (await diagnoseDenial(evidence, client, service));
   if (denial !== undefined) return denial;
   const findings = await collectFindings(evidence, server, { pods, port, isInternal: true });
-  return worst(findings.filter((finding) => isProblem(finding) && finding.symptom !== 'deniedClients'));
+  return mostSevere(findings.filter((finding) => isProblem(finding) && finding.symptom !== 'deniedClients'));
 }

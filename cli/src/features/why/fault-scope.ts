@@ -43,7 +43,7 @@ export function impactOn({ fault, pods = [], nodes = [] }: FaultRecord, pod: Pod
 }
 
 /** Whether the fault is certain to block connections from one pod to another. */
-export function separates(
+export function blocksConnection(
   record: FaultRecord,
   { from, to }: Readonly<Record<'from' | 'to', Pod>>,
   nodes: readonly Node[],
@@ -58,7 +58,7 @@ export function separates(
   }
   if (fault.kind === 'partition') {
     const sides = [from, to].map((pod) =>
-      sideOf(
+      groupIndexOf(
         fault.groups,
         nodes.find(({ metadata }) => metadata.name === pod.spec?.nodeName),
       ),
@@ -74,7 +74,7 @@ export function separates(
 }
 
 /** Returns the index of the node's group, or -1 if that is unknown. */
-function sideOf(groups: readonly (readonly string[])[], node: Node | undefined): number {
+function groupIndexOf(groups: readonly (readonly string[])[], node: Node | undefined): number {
   if (node === undefined || groups.flat().some((name) => name.startsWith('node-of/'))) return -1;
   const nodeAliases = [
     node.metadata.name,

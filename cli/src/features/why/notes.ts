@@ -7,8 +7,8 @@ import {
   hasOldValue,
   nameOf,
   type ObjectChange,
-  socketsOf,
-  staleMs,
+  getSocketSample,
+  trafficAgeMaxMs,
   type Traffic,
 } from '@kubelab/history-service/diagnosis';
 import type { LiveEvidence } from './read-evidence.js';
@@ -73,7 +73,7 @@ export function trafficNotes(
   { nowMs, works }: { readonly nowMs: number; readonly works: boolean },
 ): string[] {
   if (works && failures?.denied) return [`NetworkPolicies denied ${pluralize(failures.denied, 'connection')}`];
-  const hasNoLaterSuccess = failedMs > succeededMs && (works || nowMs - failedMs > staleMs);
+  const hasNoLaterSuccess = failedMs > succeededMs && (works || nowMs - failedMs > trafficAgeMaxMs);
   // The kernel refuses connections to a Service without endpoints, and such attempts are not recorded, so
   // clients may still be trying.
   return hasNoLaterSuccess
@@ -94,11 +94,11 @@ export async function podNotes(
     if (!problemLinks.some(({ kind, name }) => kind === 'Pod' && name === pod.metadata.name)) {
       facts.push(...statusFacts(pod, nowMs));
       for (const { clientPod, service, reason, timeMs } of await evidence.failedConnections()) {
-        if (clientPod === keyOf(pod) && nowMs - timeMs < staleMs)
+        if (clientPod === keyOf(pod) && nowMs - timeMs < trafficAgeMaxMs)
           facts.push(`could not connect to Service ${service}: ${reason}`);
       }
     }
-    for (const { stalled, peerService, peerPod, peerAddress, port } of (await socketsOf(evidence, pod))
+    for (const { stalled, peerService, peerPod, peerAddress, port } of (await getSocketSample(evidence, pod))
       ?.flows ?? []) {
       if (stalled > 0)
         facts.push(

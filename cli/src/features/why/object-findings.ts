@@ -12,10 +12,10 @@ import {
   findBackendPort,
   type Ref,
   refOf,
-  sourceOf,
+  findSpecOwner,
   type Target,
   withStrandedClients,
-  worst,
+  mostSevere,
 } from '@kubelab/history-service/diagnosis';
 import { isFinished } from '@kubelab/network-policy';
 import { findKindFailure, findNodeDisruption, findPodDisruption } from './disruptions.js';
@@ -78,7 +78,7 @@ export async function podsOf(evidence: LiveEvidence, target: Target): Promise<Po
   }
   const ownedPods: Pod[] = [];
   for (const pod of await evidence.list('Pod', target.namespace)) {
-    const podAndOwners = [refOf(pod), controllerOf(pod), refOf(await sourceOf(evidence, pod))];
+    const podAndOwners = [refOf(pod), controllerOf(pod), refOf(await findSpecOwner(evidence, pod))];
     if (podAndOwners.some((member) => member?.kind === target.kind && member.name === target.name))
       ownedPods.push(pod);
   }
@@ -88,13 +88,13 @@ export async function podsOf(evidence: LiveEvidence, target: Target): Promise<Po
 async function findDisruptions(
   evidence: LiveEvidence,
   target: Target,
-  { pods, ...use }: Scope,
+  { pods, ...serviceUse }: Scope,
 ): Promise<Finding[]> {
   if (target.kind === 'Ingress') return ingressDisruptions(evidence, target);
   if (target.kind === 'Node') return [(await findNodeDisruption(evidence, target.name)) ?? []].flat();
   if (target.kind === 'Service') {
     const service = await get(evidence, 'Service', target);
-    return service ? serviceDisruptions(evidence, service, use) : [];
+    return service ? serviceDisruptions(evidence, service, serviceUse) : [];
   }
   // Among controllers, only a StatefulSet waits for a terminating pod. Other controllers have already created
   // a replacement.
@@ -105,7 +105,7 @@ async function findDisruptions(
   const causes = (await Promise.all(runningPods.map((pod) => findPodDisruption(evidence, pod, false)))).flatMap(
     (finding) => finding ?? [],
   );
-  const cause = worst(causes);
+  const cause = mostSevere(causes);
   if (cause === undefined) return [];
   return [
     target.kind === 'Pod'

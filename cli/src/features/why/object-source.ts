@@ -53,7 +53,7 @@ export async function openObjectSource(sources: Sources, state: ApiState): Promi
     return outage === undefined ? undefined : { reason: outage, source, asOfMs, ageMs };
   };
   if (apiserver !== undefined) {
-    const send = (request: ApiRequest) => sendTo(sources, apiserver, request);
+    const send = (request: ApiRequest) => sendToApiserver(sources, apiserver, request);
     const readCache = (request: ApiRequest) =>
       send({ ...request, query: { ...request.query, resourceVersion: '0' } });
     return {
@@ -86,7 +86,7 @@ function unaryTransport(request: ApiTransport['request']): ApiTransport {
   return { request, stream: () => Promise.reject(new Error('why opens no streams')), close: async () => {} };
 }
 
-async function sendTo(
+async function sendToApiserver(
   { context, queries }: Sources,
   spec: ComponentSpec,
   request: ApiRequest,

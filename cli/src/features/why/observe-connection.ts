@@ -6,13 +6,13 @@ import {
   type Finding,
   checkListening,
   nameOf,
-  socketsOf,
-  worst,
+  getSocketSample,
+  mostSevere,
 } from '@kubelab/history-service/diagnosis';
 import { hasOwnNetwork, isFinished } from '@kubelab/network-policy';
 import { findKindFailure, findNodeDisruption } from './disruptions.js';
 import type { ConnectionReport, DestinationResult } from './explain-connection.js';
-import { impactOn, separates } from './fault-scope.js';
+import { impactOn, blocksConnection } from './fault-scope.js';
 import { clusterNotes, historyNotes } from './notes.js';
 import type { LiveEvidence } from './read-evidence.js';
 import { dnsDisruption } from './service-disruptions.js';
@@ -81,7 +81,7 @@ async function findDnsFailure(evidence: LiveEvidence, from: Pod, to: Service): P
     (!hostNetwork && dnsPolicy !== 'Default' && dnsPolicy !== 'None');
   if (!usesClusterDns) return undefined;
   const causes = [await diagnoseNameLookup(evidence, from, keyOf(to)), dnsDisruption(evidence, to)];
-  return worst(causes.filter((cause) => cause !== undefined));
+  return mostSevere(causes.filter((cause) => cause !== undefined));
 }
 
 async function findConnectionProblem(
@@ -97,20 +97,20 @@ async function findConnectionProblem(
   );
   const nodes = await evidence.list('Node');
   const fault = evidence.faults.find((record) => {
-    if (from && to) return separates(record, { from, to }, nodes);
+    if (from && to) return blocksConnection(record, { from, to }, nodes);
     if (from && service === 'default/kubernetes' && record.fault.kind === 'isolate')
       return impactOn(record, from) !== undefined;
     return [from, to].some((pod) => pod && impactOn(record, pod) === 'total');
   });
-  const flows = ((from && (await socketsOf(evidence, from)))?.flows ?? []).filter(
+  const flows = ((from && (await getSocketSample(evidence, from)))?.flows ?? []).filter(
     (flow) =>
       flow.direction === 'out' &&
       ((flow.peerAddress === result.address && flow.port === result.port) ||
         (service !== undefined && flow.peerService === service)),
   );
-  const stalled = flows.reduce((count, flow) => count + flow.stalled, 0);
-  const suffix = stalled > 0 ? ` (${pluralize(stalled, 'stalled connection')})` : '';
-  if (fault !== undefined) return `blocked by fault ${fault.id}: ${fault.text}${suffix}`;
+  const stalledCount = flows.reduce((count, flow) => count + flow.stalled, 0);
+  const stalledSuffix = stalledCount > 0 ? ` (${pluralize(stalledCount, 'stalled connection')})` : '';
+  if (fault !== undefined) return `blocked by fault ${fault.id}: ${fault.text}${stalledSuffix}`;
   if (to === undefined || flows.some(({ receivedBytes }) => receivedBytes > 0)) return undefined;
   const listenStatus = await checkListening(evidence, to, result);
   // A pod with no listening socket at all is not reported, because it may be starting, or reopen its socket
@@ -126,10 +126,10 @@ async function findConnectionProblem(
       evidence.nowMs - candidate.timeMs < recentMs,
   );
   const nodeName = to.spec?.nodeName ?? '';
-  if ((stalled > 0 || failedAttempt) && (await findNodeDisruption(evidence, nodeName)))
-    return `its node ${nodeName} is unavailable${suffix}`;
+  if ((stalledCount > 0 || failedAttempt) && (await findNodeDisruption(evidence, nodeName)))
+    return `its node ${nodeName} is unavailable${stalledSuffix}`;
   if (failedAttempt?.backend?.result === 'refused' && listenStatus.state !== 'listening')
     return 'the pod refused the last connection';
-  const isStalledByFault = stalled > 0 && evidence.faults.some((record) => impactOn(record, to) !== undefined);
-  return isStalledByFault ? `the pod does not respond${suffix}` : undefined;
+  const isStalledByFault = stalledCount > 0 && evidence.faults.some((record) => impactOn(record, to) !== undefined);
+  return isStalledByFault ? `the pod does not respond${stalledSuffix}` : undefined;
 }

@@ -67,7 +67,7 @@ export async function withSession<T>(
 ): Promise<T> {
   const knownCluster = await clusterOf(host, dataDirectory);
   const specs = components(knownCluster.cluster);
-  const context = host.wireContext('kubelab');
+  const context = host.createWireContext('kubelab');
   return withQueries(context, knownCluster, async (queries) => {
     const gaps: string[] = [];
     const probes = Promise.all([probeApi(host.world, queries, specs), readActiveFaults(queries, knownCluster, gaps)]);
@@ -152,11 +152,11 @@ function createHistoryReaders(tryQuery: OptionalQuery): RecordedEvidence {
 /** Joins the parts of a long line, because a credential that is cut in two would escape redaction. */
 function lastLine(lines: readonly LogLine[]): string | undefined {
   const lastPart = lines.findLast(({ text }) => text.trim() !== '');
-  const whole = lines
+  const joinedText = lines
     .filter(({ stream }) => stream === lastPart?.stream)
     .map(({ text, partial }) => (partial ? text : `${text}\n`))
     .join('');
-  return lastPart && whole.trimEnd().split('\n').at(-1);
+  return lastPart && joinedText.trimEnd().split('\n').at(-1);
 }
 
 function createDependencyReader(tryQuery: OptionalQuery, gaps: string[]): LiveEvidence['dependencies'] {

@@ -12,9 +12,9 @@ import {
   refOf,
   respondsToClients,
   selects,
-  serviceOf,
+  serviceKeyOf,
   trafficOfPort,
-  worst,
+  mostSevere,
 } from '@kubelab/history-service/diagnosis';
 import { addressesOf, isFinished } from '@kubelab/network-policy';
 import { fallbackPortOffset } from '@kubelab/world/helpers';
@@ -43,7 +43,7 @@ export async function podsBehind(
   const pods = await evidence.list('Pod', namespace);
   const readyPodsIn = (slices: readonly EndpointSlice[]) => {
     const endpoints = slices
-      .filter((slice) => serviceOf(slice) === keyOf(service))
+      .filter((slice) => serviceKeyOf(slice) === keyOf(service))
       .flatMap((slice) => slice.endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false);
     const keys = new Set(endpoints.flatMap(({ targetRef, addresses }) => targetRef?.name ?? addresses));
@@ -77,7 +77,7 @@ export async function serviceDisruptions(
       (disruption) => disruption ?? [],
     );
   if (countReadyEndpoints(keyOf(service), await evidence.list('EndpointSlice', ref.namespace)) === 0) {
-    const cause = worst(
+    const cause = mostSevere(
       await podDisruptions(
         all.filter((pod) => !isFinished(pod)),
         false,
@@ -87,18 +87,18 @@ export async function serviceDisruptions(
   }
   const totalTraffic = await evidence.traffic(keyOf(service));
   const traffic = port ? trafficOfPort(totalTraffic, port) : totalTraffic;
-  const stalled = await stalledConnections(evidence, service, ready, port);
+  const stalledCount = await countStalledConnections(evidence, service, ready, port);
   const podResponds = await Promise.all(
     ready.map((pod) => respondsToClients(evidence, pod, nowMs - recentMs)),
   );
   const isServing =
     podResponds.includes(true) || acceptsConnections(traffic, { nowMs, sinceMs: nowMs - recentMs });
-  const isFailing = stalled > 0 || nowMs - (traffic.failures?.toMs ?? 0) < recentMs;
+  const isFailing = stalledCount > 0 || nowMs - (traffic.failures?.toMs ?? 0) < recentMs;
   const pathFindings = pathDisruptions(evidence, service, { isServing, isInternal });
   const findings: Finding[] = [];
   const causes = await podDisruptions(ready, isFailing && !isServing);
-  const cause = worst(causes);
-  const suffix = stalled > 0 ? ` (${pluralize(stalled, 'stalled connection')})` : '';
+  const cause = mostSevere(causes);
+  const stalledSuffix = stalledCount > 0 ? ` (${pluralize(stalledCount, 'stalled connection')})` : '';
   const failedCount = causes.filter(({ state }) => state === 'broken').length;
   if (cause !== undefined && failedCount > 0) {
     // A frozen pod's kernel still accepts connections, so only response data proves that a pod is serving.
@@ -106,28 +106,28 @@ export async function serviceDisruptions(
     const text = affectsAll
       ? 'does not respond'
       : `sends traffic to failed pods: ${failedCount} of ${pluralize(ready.length, 'ready endpoint')}`;
-    findings.push(prependSymptom(ref, `${text}${suffix}`, cause));
+    findings.push(prependSymptom(ref, `${text}${stalledSuffix}`, cause));
   } else if (cause !== undefined) {
     const affectsAll = causes.length === ready.length && !isServing;
     const observedText = affectsAll ? 'cannot be reached' : 'fails for some connections';
     const predictedText = affectsAll ? 'may be unreachable' : 'may fail for some connections';
     findings.push({
-      ...prependSymptom(ref, `${isFailing ? observedText : predictedText}${suffix}`, cause),
+      ...prependSymptom(ref, `${isFailing ? observedText : predictedText}${stalledSuffix}`, cause),
       state: isFailing ? 'broken' : 'doubtful',
     });
-  } else if (stalled > 0 && !isServing && pathFindings.length === 0) {
-    findings.push({ ...createFinding('doubtful', ref, `may be unreachable${suffix}`), symptom: 'unexplained' });
+  } else if (stalledCount > 0 && !isServing && pathFindings.length === 0) {
+    findings.push({ ...createFinding('doubtful', ref, `may be unreachable${stalledSuffix}`), symptom: 'unexplained' });
   }
   const lostClientsFinding = await diagnoseLostClients(evidence, service);
   return [...findings, ...pathFindings, ...(lostClientsFinding ? [lostClientsFinding] : [])];
 }
 
 /** Counts stalled connections on the client side, because a dead server reports nothing. */
-async function stalledConnections(
+async function countStalledConnections(
   evidence: LiveEvidence,
   service: Service,
   pods: readonly Pod[],
-  used: ServicePort | undefined,
+  servicePort: ServicePort | undefined,
 ): Promise<number> {
   const isHeadless = service.spec?.clusterIP === 'None';
   const keys = new Set(pods.map(keyOf));
@@ -138,7 +138,7 @@ async function stalledConnections(
         direction === 'out' && (isHeadless ? keys.has(peerPod) : peerService === keyOf(service)),
     )
     .filter(
-      ({ port }) => isHeadless || used === undefined || [port, port - fallbackPortOffset].includes(used.port),
+      ({ port }) => isHeadless || servicePort === undefined || [port, port - fallbackPortOffset].includes(servicePort.port),
     )
     .reduce((count, { stalled }) => count + stalled, 0);
 }
@@ -152,12 +152,12 @@ function pathDisruptions(
   const { type, clusterIP } = service.spec ?? {};
   const findings: Finding[] = [];
   if (clusterIP !== 'None' && !evidence.isProxyInKernel) {
-    const total = findKindFailure(evidence, 'kube-proxy');
+    const allProxiesFailure = findKindFailure(evidence, 'kube-proxy');
     // Ignore the kube-proxy of a failed node, because no clients are running there.
     const [proxyFailure] = instancesOf(evidence, 'kube-proxy')
       .filter((name) => !findComponentFailure(evidence, name.replace('kube-proxy', 'node')))
       .flatMap((name) => findComponentFailure(evidence, name) ?? []);
-    if (total) findings.push(prependSymptom(ref, 'cannot be reached: no kube-proxy is running', total));
+    if (allProxiesFailure) findings.push(prependSymptom(ref, 'cannot be reached: no kube-proxy is running', allProxiesFailure));
     else if (proxyFailure && !isServing)
       findings.push({ ...prependSymptom(ref, 'may be unreachable from some nodes', proxyFailure), state: 'doubtful' });
   }

@@ -21,7 +21,7 @@ export interface Source {
   /** Why the source cannot open connections, or undefined if it can. */
   readonly problem: string | undefined;
   /** The targets to check if `--to` is omitted, and a display name for them. */
-  readonly usual?: { readonly name: string; readonly targets: readonly Target[] };
+  readonly defaults?: { readonly name: string; readonly targets: readonly Target[] };
 }
 
 export interface SourceObjects {
@@ -60,7 +60,7 @@ export function findSource(
       pod: policyIndex.ingressServers[0]?.pod ?? ingressControllerAt(''),
       namespace,
       problem: findClassProblem(ingress, objects),
-      usual: { name: `the backends of ${namespace}/${name}`, targets: targetsOf(ingress) },
+      defaults: { name: `the backends of ${namespace}/${name}`, targets: targetsOf(ingress) },
     };
   }
   const usesGivenNamespace = prefix === undefined || ['pod', 'pods', 'po'].includes(prefix);

@@ -9,7 +9,7 @@ import {
   type ServicePort,
   serviceKind,
 } from '@kubelab/api';
-import { serviceOf } from '@kubelab/history-service/diagnosis';
+import { serviceKeyOf } from '@kubelab/history-service/diagnosis';
 import type { PolicyIndex, Protocol } from '@kubelab/network-policy';
 import { UsageError } from '@kubelab/terminal';
 
@@ -22,7 +22,7 @@ export interface Target {
   readonly protocol: Protocol;
 }
 
-const usage =
+const usageMessage =
   '--to must be pod/NAME:PORT, service/NAME:PORT or ADDRESS:PORT, for UDP as in service/dns:53/udp';
 
 /** Throws UsageError with the expected syntax. */
@@ -32,14 +32,14 @@ export function parseTarget(text: string): Target {
   const protocol = suffix.toUpperCase() as Protocol;
   const address = host.replace(/^\[(.*)\]$/, '$1');
   if (isIP(address) !== 0) {
-    if (port === undefined || !/^\d+$/.test(port)) throw new UsageError(usage, 2);
+    if (port === undefined || !/^\d+$/.test(port)) throw new UsageError(usageMessage, 2);
     return { kind: 'address', name: address, port, protocol };
   }
   const [resourceName = '', name = '', ...extraParts] = host.split('/');
   const kindInfo = findResourceByName(resourceName.toLowerCase());
   const kind = kindInfo === podKind ? 'pod' : kindInfo === serviceKind ? 'service' : undefined;
-  if (kind === undefined || name === '' || extraParts.length > 0) throw new UsageError(usage, 2);
-  if (kind === 'pod' && port === undefined) throw new UsageError(usage, 2);
+  if (kind === undefined || name === '' || extraParts.length > 0) throw new UsageError(usageMessage, 2);
+  if (kind === 'pod' && port === undefined) throw new UsageError(usageMessage, 2);
   return { kind, name, port, protocol };
 }
 
@@ -99,7 +99,7 @@ export function serviceDestinations(
     return noDestinations(`the Service is a DNS alias of ${spec.externalName}`);
   const ports = spec.ports ?? [];
   const serviceSlices = slices.filter(
-    (slice) => serviceOf(slice) === `${metadata.namespace}/${metadata.name}`,
+    (slice) => serviceKeyOf(slice) === `${metadata.namespace}/${metadata.name}`,
   );
   // Clients of a headless Service connect to the pods directly, on any port.
   if (spec.clusterIP === 'None' && /^\d+$/.test(port ?? '')) {

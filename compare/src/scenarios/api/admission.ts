@@ -2,9 +2,9 @@
 // responses are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { idleSpec, runScript, workload } from './script.js';
+import { idleSpec, runScript, idleWorkloadSpec } from './script.js';
 
-const security = 'pod-security.kubernetes.io';
+const podSecurityPrefix = 'pod-security.kubernetes.io';
 const admissionPath = '/apis/admissionregistration.k8s.io/v1';
 export const policiesPath = `${admissionPath}/validatingadmissionpolicies`;
 export const bindingsPath = `${admissionPath}/validatingadmissionpolicybindings`;
@@ -73,9 +73,9 @@ export const admissionScenarios: readonly Scenario[] = [
         POST v1/pods quiet {metadata: {name: b}, spec: {hostPID: true, ${idleSpec}}}
         POST v1/pods quiet {metadata: {name: c}, spec: {${idleSpec}}}
         POST v1/pods quiet {metadata: {name: d}, spec: {${idleSpec}}}
-        MERGE /api/v1/namespaces/$NS {metadata: {labels: {${security}/enforce: strict, ${security}/other:
+        MERGE /api/v1/namespaces/$NS {metadata: {labels: {${podSecurityPrefix}/enforce: strict, ${podSecurityPrefix}/other:
           a}}}
-        MERGE /api/v1/namespaces/$NS {metadata: {labels: {${security}/enforce: restricted}}}
+        MERGE /api/v1/namespaces/$NS {metadata: {labels: {${podSecurityPrefix}/enforce: restricted}}}
         settle
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {${idleSpec}}}
         POST v1/pods?dryRun=All {metadata: {name: a}, spec: {hostNetwork: true, volumes: [{name: a,
@@ -84,7 +84,7 @@ export const admissionScenarios: readonly Scenario[] = [
           80}], livenessProbe: {tcpSocket: {host: a, port: 1}}, securityContext: {privileged: true,
           capabilities: {add: [SYS_ADMIN]}, seccompProfile: {type: Unconfined}, appArmorProfile: {type:
           Unconfined}}}]}}
-        POST apps/v1/deployments?dryRun=All quiet {metadata: {name: a}, spec: {${workload}}}
+        POST apps/v1/deployments?dryRun=All quiet {metadata: {name: a}, spec: {${idleWorkloadSpec}}}
         MERGE v1/pods/b quiet {metadata: {labels: {a: b}}}
         STRATEGIC v1/pods/b {spec: {containers: [{name: c, image: j}]}}`,
       ),

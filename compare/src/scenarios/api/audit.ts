@@ -3,9 +3,9 @@
 
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, namespaceSelector, policiesPath, secretCreationRule } from './admission.js';
-import { idleSpec, runScript, workload } from './script.js';
+import { idleSpec, runScript, idleWorkloadSpec } from './script.js';
 
-const webhook = `{name: a.example.com, ${namespaceSelector}, rules: [${secretCreationRule}], sideEffects: None,
+const unreachableWebhook = `{name: a.example.com, ${namespaceSelector}, rules: [${secretCreationRule}], sideEffects: None,
             failurePolicy: Ignore, admissionReviewVersions: [v1],
             clientConfig: {service: {namespace: $NS, name: absent}}}`;
 
@@ -26,9 +26,9 @@ export const auditScenarios: readonly Scenario[] = [
         POST ${bindingsPath} quiet {metadata: {name: $NS}, spec: {policyName: $NS, validationActions:
           [Audit]}}
         POST /apis/admissionregistration.k8s.io/v1/mutatingwebhookconfigurations quiet {metadata: {name:
-          $NS}, webhooks: [${webhook}]}
+          $NS}, webhooks: [${unreachableWebhook}]}
         POST /apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations quiet {metadata: {name:
-          $NS}, webhooks: [${webhook}]}
+          $NS}, webhooks: [${unreachableWebhook}]}
         POST rbac.authorization.k8s.io/v1/rolebindings quiet {metadata: {name: a}, roleRef: {kind:
           ClusterRole, name: view}, subjects: [{kind: User, name: ada}]}
         settle
@@ -46,7 +46,7 @@ export const auditScenarios: readonly Scenario[] = [
         POST v1/secrets {metadata: {generateName: a-}}
         POST v1/pods quiet {metadata: {name: a}, spec: {hostPID: true, ${idleSpec}}}
         MERGE v1/pods/a/status quiet {status: {message: a}}
-        POST apps/v1/deployments?dryRun=All quiet {metadata: {name: a}, spec: {${workload}}}
+        POST apps/v1/deployments?dryRun=All quiet {metadata: {name: a}, spec: {${idleWorkloadSpec}}}
         GET v1/endpoints
         GET v1/services
         GET /livez/log

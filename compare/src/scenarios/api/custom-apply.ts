@@ -2,17 +2,17 @@
 // are compared. script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { anySchema, crdsPath, crdPrefix, things } from './custom.js';
+import { anySchema, crdsPath, crdPrefix, thingsPath } from './custom.js';
 import { runScript } from './script.js';
 
-const version = (versionName: string, properties: string) =>
+const crdVersion = (versionName: string, properties: string) =>
   `{name: ${versionName}, served: true, storage: ${versionName === 'v1'}, schema: {openAPIV3Schema: {type: object,
           properties: {spec: {type: object, properties: {size: {type: integer}, ${properties}}}}}}}`;
 const portsSchema = (listMapKey: string) =>
   `ports: {type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys: [${listMapKey}], items: {type:
           object, required: [${listMapKey}], properties: {name: {type: string}, port: {type: integer}}}}`;
-const tags = (type: string) =>
-  `tags: {type: object, x-kubernetes-map-type: ${type}, additionalProperties: {type: string}}`;
+const tagsSchema = (mapType: string) =>
+  `tags: {type: object, x-kubernetes-map-type: ${mapType}, additionalProperties: {type: string}}`;
 /** Returns the start of an APPLY step. The caller appends more fields and the object's closing brace. */
 const beginApply = (manager: string, versionName = 'v1') =>
   `APPLY $NS.io/${versionName}/things/a?fieldManager=${manager} {apiVersion: $NS.io/${versionName}, kind: Thing,
@@ -35,7 +35,7 @@ export const customApplyScenarios: readonly Scenario[] = [
         ${beginApply('a')}, spec: {size: 1, free: {a: 1, deep: {a: 1}, list: [1]}}}
         ${beginApply('b')}, spec: {free: {b: 1, deep: {b: 1}}}}
         ${beginApply('b')}, spec: {free: {a: 2, list: [2]}}}
-        MERGE ${things}/a {spec: {free: {deep: {c: 1}}, more: {a: 1}}}
+        MERGE ${thingsPath}/a {spec: {free: {deep: {c: 1}}, more: {a: 1}}}
         ${beginApply('a')}, spec: {size: 1, free: {a: 1}}}
         ${beginApply('a')}, spec: {size: 1}}
         ${beginApply('b')}}`,
@@ -47,13 +47,13 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', portsSchema('name'))},
-          ${version('v2', portsSchema('port'))}]}}
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [${crdVersion('v1', portsSchema('name'))},
+          ${crdVersion('v2', portsSchema('port'))}]}}
         settle
         ${beginApply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
         ${beginApply('b', 'v2')}, spec: {ports: [{name: c, port: 1}]}}
         ${beginApply('a', 'v2')}, spec: {ports: [{name: a, port: 1}]}}
-        MERGE ${things}/a {spec: {ports: [{name: d, port: 1}]}}`,
+        MERGE ${thingsPath}/a {spec: {ports: [{name: d, port: 1}]}}`,
       ),
   },
   {
@@ -62,8 +62,8 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', tags('atomic'))},
-          ${version('v2', tags('granular'))}]}}
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [${crdVersion('v1', tagsSchema('atomic'))},
+          ${crdVersion('v2', tagsSchema('granular'))}]}}
         settle
         ${beginApply('a')}, spec: {size: 1, tags: {a: a, b: b}}}
         ${beginApply('b', 'v2')}, spec: {tags: {c: c}}}
@@ -78,8 +78,8 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', portsSchema('name'))},
-          ${version('v2', portsSchema('name'))}]}}
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [${crdVersion('v1', portsSchema('name'))},
+          ${crdVersion('v2', portsSchema('name'))}]}}
         settle
         ${beginApply('a')}, spec: {size: 1, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
         ${beginApply('b', 'v2')}, spec: {size: 1}}
@@ -119,7 +119,7 @@ export const customApplyScenarios: readonly Scenario[] = [
         MERGE ${crdsPath}/things.$NS.io quiet {spec: {versions: [{name: v1, served: true, storage: true,
           ${anySchema}}]}}
         settle
-        MERGE ${things}/a?dryRun=All {spec: {more: 1}}
+        MERGE ${thingsPath}/a?dryRun=All {spec: {more: 1}}
         ${beginApply('b')}, spec: {size: 2}}`,
       ),
   },
@@ -130,12 +130,12 @@ export const customApplyScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST ${crdsPath} quiet {${crdPrefix}, versions: [${version('v1', 'more: {type: integer}')},
-          ${version('v2', 'other: {type: integer}')}]}}
+        POST ${crdsPath} quiet {${crdPrefix}, versions: [${crdVersion('v1', 'more: {type: integer}')},
+          ${crdVersion('v2', 'other: {type: integer}')}]}}
         settle
         ${beginApply('a', 'v2')}, spec: {size: 1}}
         ${beginApply('b')}, spec: {more: 1}}
-        MERGE ${things}/a {spec: {more: 2}}`,
+        MERGE ${thingsPath}/a {spec: {more: 2}}`,
       ),
   },
 ];

@@ -12,8 +12,8 @@ const crdNames = 'names: {plural: things, kind: Thing}';
 export const crdPrefix = `metadata: {name: things.$NS.io}, spec: {group: $NS.io, scope: Namespaced, ${crdNames}`;
 const anyObject = '{type: object, x-kubernetes-preserve-unknown-fields: true}';
 export const anySchema = `schema: {openAPIV3Schema: ${anyObject}}`;
-export const things = '$NS.io/v1/things';
-const thing = 'apiVersion: $NS.io/v1, kind: Thing, metadata: {name: a}';
+export const thingsPath = '$NS.io/v1/things';
+const thingHeader = 'apiVersion: $NS.io/v1, kind: Thing, metadata: {name: a}';
 
 export const customScenarios: readonly Scenario[] = [
   {
@@ -34,28 +34,28 @@ export const customScenarios: readonly Scenario[] = [
         settle
         GET ${crdsPath}/things.$NS.io
         GET /apis/$NS.io/v1
-        POST ${things} {metadata: {name: z}}
-        POST ${things} {${thing}, spec: {extra: 1, free: {a: {b: [1]}}, ports: [{name: a}]}, status:
+        POST ${thingsPath} {metadata: {name: z}}
+        POST ${thingsPath} {${thingHeader}, spec: {extra: 1, free: {a: {b: [1]}}, ports: [{name: a}]}, status:
           {size: 1}}
-        GET ${things}?fieldSelector=spec.size%3D1
-        GET ${things}?fieldSelector=spec.free%3D1
-        GET ${things} table
-        PUT ${things}/a {${thing}}
-        STRATEGIC ${things}/a {}
-        MERGE ${things}/a/status {spec: {size: 7}, status: {size: 2, pods: a=b}}
-        MERGE ${things}/a/scale {spec: {replicas: 3}}
-        MERGE ${things}/a/scale {spec: {replicas: -3}}
-        JSON ${things}/a/scale [{op: replace, path: /spec/replicas, value: 0}]
-        APPLY ${things}/a?fieldManager=a {${thing}, spec: {size: 5}}
-        APPLY ${things}/a?fieldManager=a {${thing}, spec: {free: {c: {d: e}}, ports: [{name: b, port:
+        GET ${thingsPath}?fieldSelector=spec.size%3D1
+        GET ${thingsPath}?fieldSelector=spec.free%3D1
+        GET ${thingsPath} table
+        PUT ${thingsPath}/a {${thingHeader}}
+        STRATEGIC ${thingsPath}/a {}
+        MERGE ${thingsPath}/a/status {spec: {size: 7}, status: {size: 2, pods: a=b}}
+        MERGE ${thingsPath}/a/scale {spec: {replicas: 3}}
+        MERGE ${thingsPath}/a/scale {spec: {replicas: -3}}
+        JSON ${thingsPath}/a/scale [{op: replace, path: /spec/replicas, value: 0}]
+        APPLY ${thingsPath}/a?fieldManager=a {${thingHeader}, spec: {size: 5}}
+        APPLY ${thingsPath}/a?fieldManager=a {${thingHeader}, spec: {free: {c: {d: e}}, ports: [{name: b, port:
           1}]}}
-        APPLY ${things}/a/status?fieldManager=a {${thing}, status: {a: {b: c}}}
-        APPLY ${things}/a?fieldManager=a {${thing}}
-        GET ${things}/a/other
+        APPLY ${thingsPath}/a/status?fieldManager=a {${thingHeader}, status: {a: {b: c}}}
+        APPLY ${thingsPath}/a?fieldManager=a {${thingHeader}}
+        GET ${thingsPath}/a/other
         kubectl describe things.$NS.io a
-        DELETE ${things}/a
-        GET ${things}
-        GET ${things}/a
+        DELETE ${thingsPath}/a
+        GET ${thingsPath}
+        GET ${thingsPath}/a
         DELETE ${crdsPath}/things.$NS.io`,
       ),
   },
@@ -78,33 +78,33 @@ export const customScenarios: readonly Scenario[] = [
           {type: string}}}, inner: {type: object, x-kubernetes-embedded-resource: true,
           x-kubernetes-preserve-unknown-fields: true}}}}}}}]}}
         settle
-        POST ${things}?dryRun=All {${thing}, spec: {size: 0}}
-        POST ${things}?dryRun=All {${thing}, spec: {size: 10}}
-        POST ${things}?dryRun=All {${thing}, spec: {size: 3}}
-        POST ${things}?dryRun=All {${thing}, spec: {size: 4}}
-        POST ${things}?dryRun=All {${thing}, spec: {size: 6}}
-        POST ${things}?dryRun=All {${thing}, spec: {size: a}}
-        POST ${things}?dryRun=All {${thing}, spec: {size: 2.5}}
-        POST ${things}?dryRun=All {${thing}, spec: {size: null}}
-        POST ${things}?dryRun=All {${thing}, spec: {word: a}}
-        POST ${things}?dryRun=All {${thing}, spec: {word: aaaaa}}
-        POST ${things}?dryRun=All {${thing}, spec: {word: bb}}
-        POST ${things}?dryRun=All {${thing}, spec: {mode: c}}
-        POST ${things}?dryRun=All {${thing}, spec: {mode: null}}
-        POST ${things}?dryRun=All {${thing}, spec: {time: now}}
-        POST ${things}?dryRun=All {${thing}, spec: {port: true}}
-        POST ${things}?dryRun=All {${thing}, spec: {tags: []}}
-        POST ${things}?dryRun=All {${thing}, spec: {tags: [a, a]}}
-        POST ${things}?dryRun=All {${thing}, spec: {tags: [a, b, c]}}
-        POST ${things}?dryRun=All {${thing}, spec: {tags: [null]}}
-        POST ${things}?dryRun=All {${thing}, spec: {map: {a: 1}}}
-        POST ${things}?dryRun=All {${thing}, spec: {map: {a: true, b: true}}}
-        POST ${things}?dryRun=All {${thing}, spec: {either: {}}}
-        POST ${things}?dryRun=All {${thing}, spec: {either: {a: a, b: b}}}
-        POST ${things}?dryRun=All {${thing}, spec: {inner: {}}}
-        POST ${things}?fieldValidation=Strict {${thing}, spec: {extra: 1}}
-        POST ${things} {${thing}, spec: {word: aa}}
-        MERGE ${things}/a {spec: {word: ab}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {size: 0}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {size: 10}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {size: 3}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {size: 4}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {size: 6}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {size: a}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {size: 2.5}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {size: null}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {word: a}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {word: aaaaa}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {word: bb}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {mode: c}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {mode: null}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {time: now}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {port: true}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {tags: []}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {tags: [a, a]}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {tags: [a, b, c]}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {tags: [null]}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {map: {a: 1}}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {map: {a: true, b: true}}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {either: {}}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {either: {a: a, b: b}}}
+        POST ${thingsPath}?dryRun=All {${thingHeader}, spec: {inner: {}}}
+        POST ${thingsPath}?fieldValidation=Strict {${thingHeader}, spec: {extra: 1}}
+        POST ${thingsPath} {${thingHeader}, spec: {word: aa}}
+        MERGE ${thingsPath}/a {spec: {word: ab}}
         kubectl explain things.spec --api-version=$NS.io/v1`,
       ),
   },
@@ -133,8 +133,8 @@ export const customScenarios: readonly Scenario[] = [
           false, storage: false, ${anySchema}}]}}
         settle
         GET /apis/$NS.io
-        POST ${things} {${thing}, spec: {a: b}, status: {a: b}}
-        POST $NS.io/v2/things {${thing}}
+        POST ${thingsPath} {${thingHeader}, spec: {a: b}, status: {a: b}}
+        POST $NS.io/v2/things {${thingHeader}}
         MERGE $NS.io/v2/things/a {status: {a: c}, metadata: {finalizers: [a.io/b]}}
         GET $NS.io/v2/things table
         GET $NS.io/v3/things
@@ -148,8 +148,8 @@ export const customScenarios: readonly Scenario[] = [
         DELETE ${crdsPath}/things.$NS.io quiet
         settle
         GET ${crdsPath}/things.$NS.io
-        POST ${things} {${thing}}
-        MERGE ${things}/a {metadata: {finalizers: null}}`,
+        POST ${thingsPath} {${thingHeader}}
+        MERGE ${thingsPath}/a {metadata: {finalizers: null}}`,
       ),
   },
 ];

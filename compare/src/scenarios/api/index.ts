@@ -9,7 +9,7 @@ import { customApplyScenarios } from './custom-apply.js';
 import { expressionScenarios } from './expressions.js';
 import { everyKindScenario } from './kinds.js';
 import { readScenarios } from './reads.js';
-import { signatures } from './signatures.js';
+import { signatureScenario } from './signatures.js';
 import { writeScenarios } from './writes.js';
 
 export const apiScenarios: readonly Scenario[] = [
@@ -23,6 +23,6 @@ export const apiScenarios: readonly Scenario[] = [
   ...readScenarios,
   ...writeScenarios,
   ...expressionScenarios,
-  signatures,
+  signatureScenario,
   everyKindScenario,
 ];

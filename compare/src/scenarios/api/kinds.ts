@@ -1,8 +1,8 @@
 import { isKubeObject, objectPath } from '@kubelab/api';
 import { patchTypes } from '@kubelab/e2e/connection';
-import { nodeSamples, sampleGroups, subjectOf } from '@kubelab/e2e/samples';
+import { nodeSamples, sampleGroups, parseSample } from '@kubelab/e2e/samples';
 import type { ApiResult, Scenario } from '../../contract.js';
-import { normalizeResponse, tableType } from './script.js';
+import { normalizeResponse, tableMediaType } from './script.js';
 
 const selectManagedFields = ({ code, body }: ApiResult) => ({
   code,
@@ -19,7 +19,7 @@ export const everyKindScenario: Scenario = {
   exclusive: true,
   run: async (session) => {
     for (const [index, sample] of [...Object.values(sampleGroups).flat(), ...nodeSamples].entries()) {
-      const { kind, object } = subjectOf(sample, session.namespace, index);
+      const { kind, object } = parseSample(sample, session.namespace, index);
       const title = `${sample.kind} ${index}`;
       const path = objectPath(kind, session.namespace, object.metadata.name);
       const createRequest = { method: 'POST', path: objectPath(kind, session.namespace), body: object };
@@ -28,7 +28,7 @@ export const everyKindScenario: Scenario = {
       await session.request({
         ...dryRunRequest,
         label: `row ${title}`,
-        headers: { accept: tableType },
+        headers: { accept: tableMediaType },
         select: selectTableCells,
       });
       await session.request({
@@ -45,7 +45,7 @@ export const everyKindScenario: Scenario = {
         label: `row with status ${title}`,
         method: 'PATCH',
         path: `${path}/status?dryRun=All`,
-        headers: { 'content-type': patchTypes.json, accept: tableType },
+        headers: { 'content-type': patchTypes.json, accept: tableMediaType },
         body: [{ op: 'add', path: '/status', value: object.status }],
         select: selectTableCells,
       });

@@ -6,7 +6,7 @@ import type { ApiResult, Request, Scenario, Session } from '../../contract.js';
 import { untilEvent, untilGone, untilPhase } from '../cluster/steps.js';
 import { untilCondition, exitPod, makeReady } from '../workloads/steps.js';
 
-export const tableType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
+export const tableMediaType = 'application/json;as=Table;v=v1;g=meta.k8s.io';
 const patchTypeByVerb = new Map(Object.entries(patchTypes).map(([name, type]) => [name.toUpperCase(), type]));
 
 /**
@@ -31,7 +31,7 @@ export async function runScript(session: Session, text: string): Promise<void> {
     .split(new RegExp(`${indentation}(?! )`));
   for (const rawStep of steps) {
     const line = rawStep.replace(/\n */g, ' ');
-    const step = await withReferences(session, line);
+    const step = await resolveReferences(session, line);
     const [verb = '', ...words] = step.split(' ');
     const action = actionsByVerb.get(verb);
     if (action !== undefined) await action(session, words);
@@ -39,15 +39,15 @@ export async function runScript(session: Session, text: string): Promise<void> {
   }
 }
 
-export function scripted(name: string, steps: string): Scenario {
+export function scriptedScenario(name: string, steps: string): Scenario {
   return { name, steps, run: (session) => runScript(session, steps) };
 }
 
 /** The steps that are not plain requests, by their first word. */
 const actionsByVerb = new Map<string, (session: Session, words: string[]) => Promise<void>>([
   ['kubectl', runKubectl],
-  ['create', (session, words) => session.create(...[yaml(words.join(' '))].flat().filter(isObject))],
-  ['watch', watch],
+  ['create', (session, words) => session.create(...[parseYaml(words.join(' '))].flat().filter(isObject))],
+  ['watch', recordWatch],
   ['step', async (session, [number]) => session.record(`step ${number}`, true)],
   ['settle', (session) => session.settle()],
   ['snapshot', (session, [label = '', ...nondeterministic]) => session.snapshot(label, { nondeterministic })],
@@ -62,18 +62,18 @@ const actionsByVerb = new Map<string, (session: Session, words: string[]) => Pro
 
 function runKubectl(session: Session, words: string[]): Promise<void> {
   const [command = '', input] = words.join(' ').split(' < ');
-  return session.kubectl(command, input && JSON.stringify(yaml(input)));
+  return session.kubectl(command, input && JSON.stringify(parseYaml(input)));
 }
 
 /** Records the events that a watch of a core resource sends within three seconds. */
-async function watch(session: Session, [resource, query]: string[]): Promise<void> {
+async function recordWatch(session: Session, [resource, query]: string[]): Promise<void> {
   await session.request({
     path: `/api/v1/namespaces/${session.namespace}/${resource}?watch=1&timeoutSeconds=3&${query}`,
-    select: ({ body }) => (typeof body === 'string' ? body.trim().split('\n').map(yaml) : body),
+    select: ({ body }) => (typeof body === 'string' ? body.trim().split('\n').map(parseYaml) : body),
   });
 }
 
-async function withReferences(session: Session, step: string): Promise<string> {
+async function resolveReferences(session: Session, step: string): Promise<string> {
   let text = step;
   for (const [reference, field, target = ''] of step.matchAll(/\$(UID|VERSION)\((.*?)\)/g)) {
     const { uid = '', resourceVersion = '' } = (await session.get(target))?.metadata ?? {};
@@ -82,7 +82,7 @@ async function withReferences(session: Session, step: string): Promise<string> {
   return text;
 }
 
-export const yaml = (text: string): unknown => parseDocuments(text)[0];
+export const parseYaml = (text: string): unknown => parseDocuments(text)[0];
 
 function parseRequest(step: string, namespace: string): Request {
   const [, head = '', body] = /^(.*?)(?: ([[{].*))?$/.exec(step) ?? [];
@@ -94,10 +94,10 @@ function parseRequest(step: string, namespace: string): Request {
     path: target.startsWith('/') ? target : `/${target.startsWith('v1/') ? 'api' : 'apis'}/${namespacedPath}`,
     headers: {
       'content-type': patchTypeByVerb.get(verb) ?? 'application/json',
-      ...(options.includes('table') ? { accept: tableType } : {}),
+      ...(options.includes('table') ? { accept: tableMediaType } : {}),
       ...Object.fromEntries(headerPairs),
     },
-    body: body === undefined || options.includes('raw') ? body : yaml(body),
+    body: body === undefined || options.includes('raw') ? body : parseYaml(body),
     select: (response) =>
       options.includes('quiet') && response.code < 300
         ? { ...response, body: null }
@@ -134,5 +134,5 @@ export function normalizeResponse(response: ApiResult): ApiResult {
 /** The spec of a pod that is never scheduled, and that admission plugins barely change. */
 export const idleSpec =
   'schedulerName: none, automountServiceAccountToken: false, containers: [{name: c, image: i}]';
-export const template = `template: {metadata: {labels: {app: a}}, spec: {${idleSpec}}}`;
-export const workload = `selector: {matchLabels: {app: a}}, ${template}`;
+export const idleTemplate = `template: {metadata: {labels: {app: a}}, spec: {${idleSpec}}}`;
+export const idleWorkloadSpec = `selector: {matchLabels: {app: a}}, ${idleTemplate}`;

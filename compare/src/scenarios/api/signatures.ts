@@ -17,10 +17,10 @@ K2VwA0EAbK+Aa30deVWSNDZvUsXjZErQGorzg/kPEH/g77pwCYchSDH4UjoTbGBMQpCcfeR2RyA4mNqB
 };
 
 /** Compares how Kubernetes and kubelab verify the signature of a CertificateSigningRequest. */
-export const signatures: Scenario = {
+export const signatureScenario: Scenario = {
   name: 'api-request-signatures',
   async run(session) {
-    const send = (label: string, der: Buffer) => {
+    const submitCsr = (label: string, der: Buffer) => {
       const pem = `-----BEGIN CERTIFICATE REQUEST-----\n${der.toString('base64')}\n-----END CERTIFICATE REQUEST-----\n`;
       const spec = { request: btoa(pem), signerName: 'example.com/a', usages: ['client auth'] };
       const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests?dryRun=All';
@@ -28,10 +28,10 @@ export const signatures: Scenario = {
     };
     for (const [algorithm, base64Der] of Object.entries(csrsByAlgorithm)) {
       const der = Buffer.from(base64Der, 'base64');
-      await send(algorithm, der);
+      await submitCsr(algorithm, der);
       // Change the subject from CN=a to CN=b, which invalidates the signature.
       der.write('b', der.indexOf('\x01a') + 1);
-      await send(`${algorithm} with a changed subject`, der);
+      await submitCsr(`${algorithm} with a changed subject`, der);
     }
   },
 };

@@ -3,9 +3,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../../contract.js';
-import { idleSpec, runScript, template, workload } from './script.js';
+import { idleSpec, runScript, idleTemplate, idleWorkloadSpec } from './script.js';
 
-const scale = 'apiVersion: autoscaling/v1, kind: Scale, metadata: {name: a}';
+const scaleHeader = 'apiVersion: autoscaling/v1, kind: Scale, metadata: {name: a}';
 
 export const writeScenarios: readonly Scenario[] = [
   {
@@ -83,7 +83,7 @@ export const writeScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST v1/podtemplates quiet {metadata: {name: a, labels: {a: b}}, ${template}}
+        POST v1/podtemplates quiet {metadata: {name: a, labels: {a: b}}, ${idleTemplate}}
         JSON v1/podtemplates/a [{op: add, path: /metadata/labels/c~1d, value: e}]
         JSON v1/podtemplates/a [{op: test, path: /metadata/name, value: b}]
         JSON v1/podtemplates/a [{op: remove, path: /metadata/annotations}]
@@ -155,7 +155,7 @@ export const writeScenarios: readonly Scenario[] = [
       runScript(
         session,
         `
-        POST apps/v1/deployments {metadata: {name: a}, spec: {replicas: 0, paused: true, ${workload}}}
+        POST apps/v1/deployments {metadata: {name: a}, spec: {replicas: 0, paused: true, ${idleWorkloadSpec}}}
         settle
         GET apps/v1/deployments/a/scale
         GET apps/v1/deployments/a/scale table
@@ -166,8 +166,8 @@ export const writeScenarios: readonly Scenario[] = [
         MERGE apps/v1/deployments/a/scale {metadata: {resourceVersion: '1'}, spec: {replicas: 2}}
         MERGE apps/v1/deployments/a/scale {spec: {replicas: 2, extra: 1}}
         JSON apps/v1/deployments/a/scale [{op: replace, path: /spec/replicas, value: 3}]
-        APPLY apps/v1/deployments/a/scale?fieldManager=b {${scale}, spec: {replicas: 4}}
-        APPLY apps/v1/deployments/a/scale?fieldManager=b&force=true {${scale}, spec: {replicas: 4}}
+        APPLY apps/v1/deployments/a/scale?fieldManager=b {${scaleHeader}, spec: {replicas: 4}}
+        APPLY apps/v1/deployments/a/scale?fieldManager=b&force=true {${scaleHeader}, spec: {replicas: 4}}
         settle
         GET apps/v1/deployments/a
         kubectl scale deployment a --replicas=1 --current-replicas=2

@@ -2,7 +2,7 @@
 // Kubernetes and on kubelab, and the results are compared.
 
 import { createServer, type ServerResponse } from 'node:http';
-import { type Handler, listen, send, serve } from '@kubelab/e2e/https-server';
+import { type Handler, listen, sendResponse, serveHttps } from '@kubelab/e2e/https-server';
 import type { ApiResult, Scenario, Session } from '../../contract.js';
 import { anySchema, crdPrefix } from '../api/custom.js';
 import { runScript } from '../api/script.js';
@@ -17,14 +17,14 @@ type Reply = (out: ServerResponse, validBody: { readonly response: object }) => 
 const replyWith =
   (fields: object): Reply =>
   (out, validBody) =>
-    send(out, { ...validBody, response: { ...validBody.response, ...fields } });
+    sendResponse(out, { ...validBody, response: { ...validBody.response, ...fields } });
 const replyWithPatch = (patch: unknown) =>
   replyWith({ patchType: 'JSONPatch', patch: btoa(JSON.stringify(patch)) });
 const replyAdding = (path: string, value: unknown) => replyWithPatch([{ op: 'add', path, value }]);
 const rawReply =
   (body: unknown, code?: number, type?: string): Reply =>
   (out) =>
-    send(out, body, code, type);
+    sendResponse(out, body, code, type);
 const failureStatus = { apiVersion: 'v1', kind: 'Status', status: 'Failure', message: 'own words', code: 409 };
 const statusCodes = [204, 207, 302, 400, 401, 403, 404, 405, 406, 409, 410, 415, 418, 422, 429, 500, 502, 503, 504];
 
@@ -43,12 +43,12 @@ const httpReplies: Readonly<Record<string, Reply>> = {
   array: rawReply([]),
   'null-body': rawReply('null'),
   nothing: rawReply({}),
-  'as-text': (out, validBody) => send(out, validBody, 200, 'text/plain'),
-  untyped: (out, validBody) => send(out, validBody, 200, ''),
-  'no-kind': (out, { response }) => send(out, { response }),
-  'no-version': (out, validBody) => send(out, { ...validBody, apiVersion: undefined }),
-  'other-kind': (out, validBody) => send(out, { ...validBody, kind: 'Other' }),
-  'text-response': (out, validBody) => send(out, { ...validBody, response: 'a' }),
+  'as-text': (out, validBody) => sendResponse(out, validBody, 200, 'text/plain'),
+  untyped: (out, validBody) => sendResponse(out, validBody, 200, ''),
+  'no-kind': (out, { response }) => sendResponse(out, { response }),
+  'no-version': (out, validBody) => sendResponse(out, { ...validBody, apiVersion: undefined }),
+  'other-kind': (out, validBody) => sendResponse(out, { ...validBody, kind: 'Other' }),
+  'text-response': (out, validBody) => sendResponse(out, { ...validBody, response: 'a' }),
   'no-uid': replyWith({ uid: undefined }),
   hangup: (out) => out.destroy(),
   moved: (out) => out.writeHead(307, { location: '/good' }).end(),
@@ -57,7 +57,7 @@ const httpReplies: Readonly<Record<string, Reply>> = {
 
 const admissionReplies: Readonly<Record<string, Reply>> = {
   ...httpReplies,
-  beta: (out, validBody) => send(out, { ...validBody, apiVersion: 'admission.k8s.io/v1beta1' }),
+  beta: (out, validBody) => sendResponse(out, { ...validBody, apiVersion: 'admission.k8s.io/v1beta1' }),
   'text-allowed': replyWith({ allowed: 'true' }),
   'text-warnings': replyWith({ warnings: 'a' }),
   'number-warning': replyWith({ warnings: [1] }),
@@ -134,12 +134,12 @@ const createHandler =
     (reply ?? replyWith({}))(out, validBody);
   };
 
-const withoutPorts = (response: ApiResult): unknown =>
+const maskPorts = (response: ApiResult): unknown =>
   JSON.parse(JSON.stringify(response).replace(/(127\.0\.0\.1|svc|localhost):\d+/g, '$1:PORT'));
 
 async function startWebhook(replies: Readonly<Record<string, Reply>>) {
   const authority = await createCa('ca');
-  const { port } = await serve(await issueServingCert(authority, ['127.0.0.1']), createHandler(replies));
+  const { port } = await serveHttps(await issueServingCert(authority, ['127.0.0.1']), createHandler(replies));
   return { url: `https://127.0.0.1:${port}`, caBundle: btoa(authority.certPem) };
 }
 
@@ -174,7 +174,7 @@ function createSecret(session: Session, hook: string, name: string): Promise<Api
     method: 'POST',
     path: `/api/v1/namespaces/${session.namespace}/secrets?dryRun=All`,
     body: { metadata: { name, labels: { hook } } },
-    select: withoutPorts,
+    select: maskPorts,
   });
 }
 
@@ -213,7 +213,7 @@ const conversionScenario: Scenario = {
     for (const name of Object.keys(conversionReplies)) {
       await session.create({ apiVersion: `${namespace}.io/v1`, kind: 'Thing', metadata: { name } });
       const path = `/apis/${namespace}.io/v1beta1/namespaces/${namespace}/things/${name}`;
-      await session.request({ label: name, path, select: withoutPorts });
+      await session.request({ label: name, path, select: maskPorts });
     }
     await runScript(
       session,
@@ -231,34 +231,34 @@ const connectionScenario: Scenario = {
     const authority = await createCa('ca');
     const caBundle = btoa(authority.certPem);
     const startServer = async (hosts: string[], nowMs?: number) =>
-      (await serve(await issueServingCert(authority, hosts, nowMs), createHandler({ late: () => undefined }))).port;
-    const viaUrl = (port: number, overrides = {}) => ({
+      (await serveHttps(await issueServingCert(authority, hosts, nowMs), createHandler({ late: () => undefined }))).port;
+    const hookViaUrl = (port: number, overrides = {}) => ({
       clientConfig: { url: `https://127.0.0.1:${port}/a`, caBundle, ...overrides },
     });
-    const viaService = (name: string, port: number) => ({
+    const hookViaService = (name: string, port: number) => ({
       clientConfig: { service: { namespace, name, port }, caBundle },
     });
     const validPort = await startServer(['127.0.0.1', `alias.${namespace}.svc`]);
     const closedServer = createServer();
     const hooks = {
-      'no-bundle': viaUrl(validPort, { caBundle: undefined }),
-      'empty-bundle': viaUrl(validPort, { caBundle: '' }),
-      'no-pem': viaUrl(validPort, { caBundle: 'Cg==' }),
-      'other-ca': viaUrl(validPort, { caBundle: btoa((await createCa('other')).certPem) }),
-      'renewed-ca': viaUrl(validPort, { caBundle: btoa((await createCa('ca')).certPem) }),
-      expired: viaUrl(await startServer(['127.0.0.1'], Date.UTC(2020, 0))),
-      early: viaUrl(await startServer(['127.0.0.1'], Date.UTC(2049, 0))),
-      'other-ip': viaUrl(await startServer(['127.0.0.2', '127.0.0.3'])),
-      'no-ip': viaUrl(await startServer(['a'])),
-      'no-ip-and-ca': viaUrl(await startServer(['a']), { caBundle: undefined }),
-      alias: viaService('alias', validPort),
-      'other-name': viaService('alias', await startServer(['a', 'b'])),
-      'no-name': viaService('alias', await startServer([])),
-      headless: viaService('headless', 443),
-      'other-port': viaService('web', 443),
-      http: viaUrl(await listen(createServer())),
-      late: { ...viaUrl(validPort), timeoutSeconds: 1 },
-      refused: viaUrl(await listen(closedServer)),
+      'no-bundle': hookViaUrl(validPort, { caBundle: undefined }),
+      'empty-bundle': hookViaUrl(validPort, { caBundle: '' }),
+      'no-pem': hookViaUrl(validPort, { caBundle: 'Cg==' }),
+      'other-ca': hookViaUrl(validPort, { caBundle: btoa((await createCa('other')).certPem) }),
+      'renewed-ca': hookViaUrl(validPort, { caBundle: btoa((await createCa('ca')).certPem) }),
+      expired: hookViaUrl(await startServer(['127.0.0.1'], Date.UTC(2020, 0))),
+      early: hookViaUrl(await startServer(['127.0.0.1'], Date.UTC(2049, 0))),
+      'other-ip': hookViaUrl(await startServer(['127.0.0.2', '127.0.0.3'])),
+      'no-ip': hookViaUrl(await startServer(['a'])),
+      'no-ip-and-ca': hookViaUrl(await startServer(['a']), { caBundle: undefined }),
+      alias: hookViaService('alias', validPort),
+      'other-name': hookViaService('alias', await startServer(['a', 'b'])),
+      'no-name': hookViaService('alias', await startServer([])),
+      headless: hookViaService('headless', 443),
+      'other-port': hookViaService('web', 443),
+      http: hookViaUrl(await listen(createServer())),
+      late: { ...hookViaUrl(validPort), timeoutSeconds: 1 },
+      refused: hookViaUrl(await listen(closedServer)),
     };
     await runScript(
       session,

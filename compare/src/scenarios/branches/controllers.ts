@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, policiesPath } from '../api/admission.js';
-import { runScript, scripted, workload } from '../api/script.js';
+import { runScript, scriptedScenario, idleWorkloadSpec } from '../api/script.js';
 import { podYaml, pvcSpec } from './parts.js';
 
 const createDaemonSet = (
@@ -18,7 +18,7 @@ const createDaemonSet = (
  * A DaemonSet adopts an outdated ready pod `m` and an up-to-date unready pod `name`. Both are created in the
  * same second, so only their names can order them.
  */
-const surgeTie = (name: string): Scenario => ({
+const sameAgePodsScenario = (name: string): Scenario => ({
   name: `daemonset-tie-${name}`,
   async run(session) {
     const makeOrphanPod = (podName: string, image: string, generation: string) => ({
@@ -51,10 +51,10 @@ const rollBack = (revision: number) => `MERGE apps/v1/deployments/a quiet {metad
     settle`;
 
 export const controllerScenarios: readonly Scenario[] = [
-  scripted(
+  scriptedScenario(
     'deployment-rollback-annotation',
     `
-    POST apps/v1/deployments quiet {metadata: {name: a, annotations: {a: b}}, spec: {replicas: 0, ${workload}}}
+    POST apps/v1/deployments quiet {metadata: {name: a, annotations: {a: b}}, spec: {replicas: 0, ${idleWorkloadSpec}}}
     settle
     ${rollBack(0)}
     MERGE apps/v1/deployments/a quiet {metadata: {annotations: {a: c}}, spec: {template: {spec: {hostname: a}}}}
@@ -64,7 +64,7 @@ export const controllerScenarios: readonly Scenario[] = [
     ${rollBack(0)}
     snapshot undone`,
   ),
-  scripted(
+  scriptedScenario(
     'volume-reserved-in-other-mode',
     `
     POST v1/persistentvolumeclaims quiet {metadata: {name: a}, spec: {storageClassName: '', ${pvcSpec('1Pi')}}}
@@ -73,8 +73,8 @@ export const controllerScenarios: readonly Scenario[] = [
       [ReadWriteOnce], csi: {driver: a, volumeHandle: a}, claimRef: {namespace: $NS, name: a, uid: $UID(persistentvolumeclaims/a)}}}
     snapshot refused Event:FailedBinding`,
   ),
-  surgeTie('a'),
-  surgeTie('z'),
+  sameAgePodsScenario('a'),
+  sameAgePodsScenario('z'),
   {
     name: 'daemonset-surge-of-three',
     exclusive: true,
@@ -91,7 +91,7 @@ export const controllerScenarios: readonly Scenario[] = [
       );
     },
   },
-  scripted(
+  scriptedScenario(
     'namespace-refused-deletions',
     `
     POST ${policiesPath} quiet {metadata: {name: $NS}, spec: {validations: [{expression: 'false'}], matchConstraints: {namespaceSelector:

@@ -3,9 +3,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeObject } from '@kubelab/api';
-import { type Handler, send, serve } from '@kubelab/e2e/https-server';
+import { type Handler, sendResponse, serveHttps } from '@kubelab/e2e/https-server';
 import type { Scenario } from '../../contract.js';
-import { runScript, scripted } from '../api/script.js';
+import { runScript, scriptedScenario } from '../api/script.js';
 import { createCa } from '../authority.js';
 
 const apiServicesPath = '/apis/apiregistration.k8s.io/v1/apiservices';
@@ -20,7 +20,7 @@ const createSecretOwnedBy = (name: string, owner: string) =>
 /**
  * A minimal aggregated API server for the kind Widget, without deletecollection. Its watches send no events.
  */
-function widgetServer(apiVersion: string, widgets: Set<KubeObject>): Handler {
+function createWidgetHandler(apiVersion: string, widgets: Set<KubeObject>): Handler {
   const resources = [
     {
       name: 'widgets',
@@ -31,31 +31,31 @@ function widgetServer(apiVersion: string, widgets: Set<KubeObject>): Handler {
   ];
   return (_body, out, { url = '', method }) => {
     const [path = '', query = ''] = url.split('?');
-    const status = (code: number, reason: string) =>
-      send(out, { apiVersion: 'v1', kind: 'Status', status: 'Failure', code, reason }, code);
+    const sendStatus = (code: number, reason: string) =>
+      sendResponse(out, { apiVersion: 'v1', kind: 'Status', status: 'Failure', code, reason }, code);
     if (path === `/apis/${apiVersion}`)
-      return send(out, { apiVersion: 'v1', kind: 'APIResourceList', groupVersion: apiVersion, resources });
+      return sendResponse(out, { apiVersion: 'v1', kind: 'APIResourceList', groupVersion: apiVersion, resources });
     const [widgetPathMatch, namespace, name] = /(?:namespaces\/([^/]+)\/)?widgets(?:\/(.+))?$/.exec(path) ?? [];
-    if (!widgetPathMatch || query.includes('sendInitialEvents')) return status(404, 'NotFound');
+    if (!widgetPathMatch || query.includes('sendInitialEvents')) return sendStatus(404, 'NotFound');
     if (query.includes('watch='))
       return out.writeHead(200, { 'content-type': 'application/json' }).flushHeaders();
     const items = [...widgets].filter(
       ({ metadata }) => namespace === undefined || metadata.namespace === namespace,
     );
-    if (name === undefined && method !== 'GET') return status(405, 'MethodNotAllowed');
+    if (name === undefined && method !== 'GET') return sendStatus(405, 'MethodNotAllowed');
     if (name === undefined)
-      return send(out, { apiVersion, kind: 'WidgetList', metadata: { resourceVersion: '1' }, items });
+      return sendResponse(out, { apiVersion, kind: 'WidgetList', metadata: { resourceVersion: '1' }, items });
     const widget = items.find(({ metadata }) => metadata.name === name);
-    if (widget === undefined) return status(404, 'NotFound');
+    if (widget === undefined) return sendStatus(404, 'NotFound');
     if (method === 'DELETE') widgets.delete(widget);
-    send(out, widget);
+    sendResponse(out, widget);
   };
 }
 
 export const discoveryScenarios: readonly Scenario[] = [
   {
     exclusive: true,
-    ...scripted(
+    ...scriptedScenario(
       'discovery-failure',
       `
     ${createApiService(443)}
@@ -85,18 +85,18 @@ export const discoveryScenarios: readonly Scenario[] = [
     async run(session) {
       const { namespace } = session;
       const apiVersion = `${namespace}.io/v1`;
-      const widget = (name: string, extraMetadata: object): KubeObject => ({
+      const makeWidget = (name: string, extraMetadata: object): KubeObject => ({
         apiVersion,
         kind: 'Widget',
         metadata: { name, namespace, uid: name, resourceVersion: '1', ...extraMetadata },
       });
       const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name: 'absent', uid: 'absent' }];
       const widgets = new Set([
-        widget('kept', {}),
-        widget('content', { namespace: `${namespace}-a` }),
-        widget('garbage', { namespace: 'default', ownerReferences }),
+        makeWidget('kept', {}),
+        makeWidget('content', { namespace: `${namespace}-a` }),
+        makeWidget('garbage', { namespace: 'default', ownerReferences }),
       ]);
-      const { port } = await serve(await createCa('server'), widgetServer(apiVersion, widgets));
+      const { port } = await serveHttps(await createCa('server'), createWidgetHandler(apiVersion, widgets));
       await runScript(
         session,
         `

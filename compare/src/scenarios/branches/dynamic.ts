@@ -3,8 +3,8 @@
 
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, namespaceSelector, policiesPath, secretCreationRule } from '../api/admission.js';
-import { scripted } from '../api/script.js';
-import { withWebhook } from '../usage/webhooks.js';
+import { scriptedScenario } from '../api/script.js';
+import { webhookScenario } from '../usage/webhooks.js';
 import { grantAllVerbs, podYaml } from './parts.js';
 
 const admissionApi = 'admissionregistration.k8s.io/v1';
@@ -45,7 +45,7 @@ const patchAnnotation = (path: string, value: string) =>
   `annotations: {patch: '[{"op":"add","path":"${path}","value":${value}}]'}`;
 
 export const dynamicScenarios: readonly Scenario[] = [
-  scripted(
+  scriptedScenario(
     'policy-misconfigured',
     `
     ${policyCases.map(([name, [spec]]) => `POST ${policiesPath} quiet ${policyYaml(name, spec)}`).join('\n    ')}
@@ -55,7 +55,7 @@ export const dynamicScenarios: readonly Scenario[] = [
     settle
     ${policyCases.map(([name]) => `POST v1/secrets quiet {metadata: {name: ${name}, labels: {case: ${name}}}}`).join('\n    ')}`,
   ),
-  scripted(
+  scriptedScenario(
     'policy-parameter-rights',
     `
     ${grantAllVerbs('$NS', 'validatingadmissionpolicies, validatingadmissionpolicybindings, services')}
@@ -70,7 +70,7 @@ export const dynamicScenarios: readonly Scenario[] = [
     POST ${bindingsPath} quiet impersonate-user:$NS ${bindingYaml('a', paramRef())}`,
   ),
   // Each webhook responds with the JSON patch that it finds in the object's `patch` annotation.
-  withWebhook(
+  webhookScenario(
     'webhook-chain',
     ({ object }, session) => {
       session.record('called with', object?.metadata.labels);

@@ -2,23 +2,23 @@
 // results are compared. ../api/script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { scripted } from '../api/script.js';
-import { grantAllVerbs, mirrorAnnotation, podYaml, pvcSpec, encodedCsr, csrsPath, tryPod } from './parts.js';
+import { scriptedScenario } from '../api/script.js';
+import { grantAllVerbs, mirrorAnnotation, podYaml, pvcSpec, encodedCsr, csrsPath, dryRunPod } from './parts.js';
 
 const priorityClassesPath = '/apis/scheduling.k8s.io/v1/priorityclasses';
 const ingressClassesPath = '/apis/networking.k8s.io/v1/ingressclasses';
-const storageClasses = '/apis/storage.k8s.io/v1/storageclasses';
+const storageClassesPath = '/apis/storage.k8s.io/v1/storageclasses';
 const createDefaultIngressClass = (
   name: string,
 ) => `POST ${ingressClassesPath} quiet {metadata: {name: $NS-${name}, annotations:
       {ingressclass.kubernetes.io/is-default-class: 'true'}}, spec: {controller: a.io/b}}`;
-const storageClass = (
+const createDefaultStorageClass = (
   name: string,
-) => `POST ${storageClasses} quiet {metadata: {name: $NS-${name}, annotations:
+) => `POST ${storageClassesPath} quiet {metadata: {name: $NS-${name}, annotations:
       {storageclass.kubernetes.io/is-default-class: 'true'}}, provisioner: a.io/b}`;
 const backend = 'defaultBackend: {service: {name: a, port: {number: 1}}}';
 const envFromSecret = 'env: [{name: A, valueFrom: {secretKeyRef: {name: b, key: k}}}]';
-const security = 'pod-security.kubernetes.io';
+const podSecurityPrefix = 'pod-security.kubernetes.io';
 const betaClassAnnotation = 'annotations: {volume.beta.kubernetes.io/storage-class: $NS}';
 const asNode = 'impersonate-user:system:node:$NS impersonate-group:system:nodes';
 const mirrorPodMetadata = `name: a, ${mirrorAnnotation}, ownerReferences: [{apiVersion: v1, kind: Node, name: $NS, uid: $UID(nodes/$NS), controller: true}]`;
@@ -30,14 +30,14 @@ const asExclusive = (scenario: Scenario): Scenario => ({ ...scenario, exclusive:
 
 export const pluginScenarios: readonly Scenario[] = [
   asExclusive(
-    scripted(
+    scriptedScenario(
       'plugin-default-classes',
       `
     ${createDefaultIngressClass('a')}
-    ${storageClass('a')}
+    ${createDefaultStorageClass('a')}
     settle
     ${createDefaultIngressClass('b')}
-    ${storageClass('b')}
+    ${createDefaultStorageClass('b')}
     POST ${priorityClassesPath} {metadata: {name: $NS-a}, value: 5, globalDefault: true, preemptionPolicy: Never}
     settle
     POST networking.k8s.io/v1/ingresses?dryRun=All {metadata: {name: a}, spec: {${backend}}}
@@ -46,7 +46,7 @@ export const pluginScenarios: readonly Scenario[] = [
     POST v1/persistentvolumeclaims?dryRun=All {metadata: {name: a}, spec: {storageClassName: '', ${pvcSpec('1')}}}
     POST ${priorityClassesPath} {metadata: {name: $NS-b}, value: 5, globalDefault: true}
     POST ${priorityClassesPath} {metadata: {name: $NS-a}, value: 5, globalDefault: true}
-    ${tryPod()}
+    ${dryRunPod()}
     DELETE ${priorityClassesPath}/$NS-a
     DELETE ${priorityClassesPath}/system-cluster-critical
     DELETE ${priorityClassesPath}/system-node-critical?dryRun=All
@@ -56,46 +56,46 @@ export const pluginScenarios: readonly Scenario[] = [
     DELETE /api/v1/namespaces/kube-public?dryRun=All`,
     ),
   ),
-  scripted(
+  scriptedScenario(
     'plugin-service-account',
     `
     POST v1/serviceaccounts {metadata: {name: a, annotations: {kubernetes.io/enforce-mountable-secrets: 'True'}}, secrets: [{name: a}]}
     settle
-    ${tryPod('serviceAccountName: a, volumes: [{name: v, secret: {secretName: b}}]')}
-    ${tryPod('serviceAccountName: a, volumes: [{name: v, projected: {sources: [{secret: {name: b}}]}}]')}
-    ${tryPod('serviceAccountName: a', envFromSecret)}
-    ${tryPod('serviceAccountName: a', 'envFrom: [{secretRef: {name: b}}]')}
-    ${tryPod(`serviceAccountName: a, initContainers: [{name: i, image: i, ${envFromSecret}}]`)}
-    ${tryPod('serviceAccountName: a, imagePullSecrets: [{name: b}]')}
+    ${dryRunPod('serviceAccountName: a, volumes: [{name: v, secret: {secretName: b}}]')}
+    ${dryRunPod('serviceAccountName: a, volumes: [{name: v, projected: {sources: [{secret: {name: b}}]}}]')}
+    ${dryRunPod('serviceAccountName: a', envFromSecret)}
+    ${dryRunPod('serviceAccountName: a', 'envFrom: [{secretRef: {name: b}}]')}
+    ${dryRunPod(`serviceAccountName: a, initContainers: [{name: i, image: i, ${envFromSecret}}]`)}
+    ${dryRunPod('serviceAccountName: a, imagePullSecrets: [{name: b}]')}
     POST v1/pods quiet ${podYaml('serviceAccount: a', '', 'name: b')}
     MERGE v1/pods/b/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i, ${envFromSecret}}]}}
-    ${tryPod('serviceAccountName: absent', '', '')}
-    ${tryPod('nodeName: a, serviceAccountName: a', '', `name: a, ${mirrorAnnotation}`)}
-    ${tryPod('nodeName: a, volumes: [{name: v, projected: {sources: [{serviceAccountToken: {path: a}}]}}]', '', `name: a, ${mirrorAnnotation}`)}
-    ${tryPod('nodeName: a, volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', '', `name: a, ${mirrorAnnotation}`)}
+    ${dryRunPod('serviceAccountName: absent', '', '')}
+    ${dryRunPod('nodeName: a, serviceAccountName: a', '', `name: a, ${mirrorAnnotation}`)}
+    ${dryRunPod('nodeName: a, volumes: [{name: v, projected: {sources: [{serviceAccountToken: {path: a}}]}}]', '', `name: a, ${mirrorAnnotation}`)}
+    ${dryRunPod('nodeName: a, volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', '', `name: a, ${mirrorAnnotation}`)}
     DELETE v1/serviceaccounts/a
     settle
     MERGE v1/pods/b/ephemeralcontainers {spec: {ephemeralContainers: [{name: e, image: i}]}}`,
   ),
-  scripted(
+  scriptedScenario(
     'plugin-runtime-class',
     `
     POST /apis/node.k8s.io/v1/runtimeclasses quiet {metadata: {name: $NS}, handler: a, overhead: {podFixed: {cpu: 1, memory: 1Ki}},
       scheduling: {tolerations: [{key: a, operator: Exists}, {key: b, value: c, effect: NoExecute, tolerationSeconds: 5}]}}
     POST /apis/node.k8s.io/v1/runtimeclasses quiet {metadata: {name: $NS-plain}, handler: a}
     settle
-    ${tryPod('overhead: {cpu: 2}, runtimeClassName: $NS')}
-    ${tryPod('overhead: {cpu: 1, memory: 1024}, runtimeClassName: $NS')}
-    ${tryPod('overhead: {cpu: 1}, runtimeClassName: $NS-plain')}
-    ${tryPod('overhead: {cpu: 1}, hostname: A')}
-    ${tryPod('tolerations: [{operator: Exists}], runtimeClassName: $NS')}
-    ${tryPod('tolerations: [{key: a, value: b}, {key: c}, {key: c}], runtimeClassName: $NS')}
-    ${tryPod('tolerations: [{key: b, value: c}], runtimeClassName: $NS')}
-    ${tryPod('tolerations: [{key: b, operator: Equal, value: c, effect: NoExecute, tolerationSeconds: 4}], runtimeClassName: $NS')}
-    ${tryPod('tolerations: [{key: c}, {key: c}], runtimeClassName: $NS-plain')}
+    ${dryRunPod('overhead: {cpu: 2}, runtimeClassName: $NS')}
+    ${dryRunPod('overhead: {cpu: 1, memory: 1024}, runtimeClassName: $NS')}
+    ${dryRunPod('overhead: {cpu: 1}, runtimeClassName: $NS-plain')}
+    ${dryRunPod('overhead: {cpu: 1}, hostname: A')}
+    ${dryRunPod('tolerations: [{operator: Exists}], runtimeClassName: $NS')}
+    ${dryRunPod('tolerations: [{key: a, value: b}, {key: c}, {key: c}], runtimeClassName: $NS')}
+    ${dryRunPod('tolerations: [{key: b, value: c}], runtimeClassName: $NS')}
+    ${dryRunPod('tolerations: [{key: b, operator: Equal, value: c, effect: NoExecute, tolerationSeconds: 4}], runtimeClassName: $NS')}
+    ${dryRunPod('tolerations: [{key: c}, {key: c}], runtimeClassName: $NS-plain')}
     POST /api/v1/nodes?dryRun=All {metadata: {name: a}, spec: {taints: [{key: node.kubernetes.io/not-ready, effect: NoExecute}]}}`,
   ),
-  scripted(
+  scriptedScenario(
     'plugin-limit-ranger',
     `
     POST v1/pods quiet ${podYaml('', cpuLimit(9), 'name: old')}
@@ -103,10 +103,10 @@ export const pluginScenarios: readonly Scenario[] = [
     POST v1/limitranges quiet {metadata: {name: a}, spec: {limits: [{type: Pod, max: {cpu: 3}}, {type: PersistentVolumeClaim,
       min: {storage: 1Mi}, max: {storage: 1Gi}}]}}
     settle
-    ${tryPod(`initContainers: [{name: i, image: i, restartPolicy: Always, ${cpuLimit(2)}}]`, cpuLimit(2))}
-    ${tryPod(`initContainers: [{name: i, image: i, ${cpuLimit(2)}}]`, cpuLimit(2))}
-    ${tryPod(cpuLimit(4))}
-    ${tryPod()}
+    ${dryRunPod(`initContainers: [{name: i, image: i, restartPolicy: Always, ${cpuLimit(2)}}]`, cpuLimit(2))}
+    ${dryRunPod(`initContainers: [{name: i, image: i, ${cpuLimit(2)}}]`, cpuLimit(2))}
+    ${dryRunPod(cpuLimit(4))}
+    ${dryRunPod()}
     MERGE v1/pods/old quiet {metadata: {labels: {a: b}}}
     STRATEGIC v1/pods/old/resize {spec: {containers: [{name: c, resources: {requests: {cpu: 8}}}]}}
     MERGE v1/persistentvolumeclaims/old quiet {metadata: {labels: {a: b}}}
@@ -116,15 +116,15 @@ export const pluginScenarios: readonly Scenario[] = [
     MERGE v1/limitranges/a quiet {spec: {limits: [{type: Container, max: {cpu: 1}, default: {memory: 1Gi},
       maxLimitRequestRatio: {cpu: 3}}]}}
     settle
-    ${tryPod(`initContainers: [{name: i, image: i, ${cpuLimit(2)}}]`, cpuLimit(2))}
-    ${tryPod('', 'resources: {limits: {cpu: 270m}, requests: {cpu: 90m}}')}
-    ${tryPod('', 'resources: {limits: {cpu: 1}, requests: {cpu: 0}}')}
+    ${dryRunPod(`initContainers: [{name: i, image: i, ${cpuLimit(2)}}]`, cpuLimit(2))}
+    ${dryRunPod('', 'resources: {limits: {cpu: 270m}, requests: {cpu: 90m}}')}
+    ${dryRunPod('', 'resources: {limits: {cpu: 1}, requests: {cpu: 0}}')}
     STRATEGIC v1/pods/old/resize {spec: {containers: [{name: c, resources: {requests: {cpu: 500m}, limits: {cpu: 1}}}]}}`,
   ),
-  scripted(
+  scriptedScenario(
     'plugin-claim-resize',
     `
-    POST ${storageClasses} quiet {metadata: {name: $NS}, provisioner: a.io/b, allowVolumeExpansion: true}
+    POST ${storageClassesPath} quiet {metadata: {name: $NS}, provisioner: a.io/b, allowVolumeExpansion: true}
     POST /api/v1/persistentvolumes quiet {metadata: {name: $NS}, spec: {storageClassName: $NS, capacity: {storage: 1Gi}, accessModes:
       [ReadWriteOnce], csi: {driver: a, volumeHandle: a}}}
     settle
@@ -132,11 +132,11 @@ export const pluginScenarios: readonly Scenario[] = [
     phase persistentvolumeclaims/a Bound
     MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${pvcSpec('2Gi')}}}
     MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${pvcSpec('1Mi')}}}
-    MERGE ${storageClasses}/$NS quiet {allowVolumeExpansion: false}
+    MERGE ${storageClassesPath}/$NS quiet {allowVolumeExpansion: false}
     settle
     MERGE v1/persistentvolumeclaims/a?dryRun=All quiet {spec: {${pvcSpec('2Gi')}}}`,
   ),
-  scripted(
+  scriptedScenario(
     'plugin-quota',
     `
     POST /apis/node.k8s.io/v1/runtimeclasses quiet {metadata: {name: $NS}, handler: a, overhead: {podFixed: {ephemeral-storage: 1}}}
@@ -145,9 +145,9 @@ export const pluginScenarios: readonly Scenario[] = [
     POST v1/resourcequotas quiet {metadata: {name: b}, spec: {hard: {pods: 0}, scopes: [BestEffort]}}
     settle
     settle
-    ${tryPod('', 'resources: {limits: {a.io/gpu: 1, cpu: 1}}')}
-    ${tryPod('runtimeClassName: $NS', cpuLimit(1))}
-    ${tryPod('', cpuLimit(0))}
+    ${dryRunPod('', 'resources: {limits: {a.io/gpu: 1, cpu: 1}}')}
+    ${dryRunPod('runtimeClassName: $NS', cpuLimit(1))}
+    ${dryRunPod('', cpuLimit(0))}
     POST v1/events?dryRun=All {metadata: {name: a}, involvedObject: {namespace: $NS}}
     POST v1/persistentvolumeclaims {metadata: {name: a}, spec: {${pvcSpec('1500m')}}}
     POST v1/services?dryRun=All {metadata: {name: a}, spec: {type: NodePort, ports: [{name: a, port: 1}, {name: b, port: 2}]}}
@@ -157,32 +157,32 @@ export const pluginScenarios: readonly Scenario[] = [
     POST v1/secrets {metadata: {name: a}}
     MERGE v1/resourcequotas/a quiet {metadata: {finalizers: null}}`,
   ),
-  scripted(
+  scriptedScenario(
     'plugin-pod-security',
     `
     POST v1/pods quiet ${podYaml('hostPID: true')}
     POST v1/pods quiet ${podYaml('hostPID: true', '', 'name: b')}
-    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: restricted, ${security}/enforce-version: v1.22}}}
-    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: baseline}}}
-    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: restricted}}}
-    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: baseline, ${security}/enforce-version: v1.99999}}}
-    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: baseline, ${security}/enforce-version: latest}}}
+    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: restricted, ${podSecurityPrefix}/enforce-version: v1.22}}}
+    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: baseline}}}
+    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: restricted}}}
+    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: baseline, ${podSecurityPrefix}/enforce-version: v1.99999}}}
+    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: baseline, ${podSecurityPrefix}/enforce-version: latest}}}
     settle
     MERGE v1/pods/a quiet {metadata: {annotations: {a.io/seccomp: a}}}
     MERGE v1/pods/a quiet {spec: {activeDeadlineSeconds: 1000}}
     MERGE v1/pods/a/ephemeralcontainers quiet {}
     MERGE v1/pods/a/ephemeralcontainers quiet {spec: {ephemeralContainers: [{name: e, image: i}]}}
-    ${tryPod('hostUsers: false', 'securityContext: {procMount: Unmasked}')}
-    ${tryPod('', 'lifecycle: {preStop: {httpGet: {host: a, port: 1}}}')}
-    ${tryPod('securityContext: {sysctls: [{name: net.ipv4.tcp_rmem, value: a}], seLinuxOptions: {type: container_engine_t}}')}
-    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${security}/enforce: restricted}}}
+    ${dryRunPod('hostUsers: false', 'securityContext: {procMount: Unmasked}')}
+    ${dryRunPod('', 'lifecycle: {preStop: {httpGet: {host: a, port: 1}}}')}
+    ${dryRunPod('securityContext: {sysctls: [{name: net.ipv4.tcp_rmem, value: a}], seLinuxOptions: {type: container_engine_t}}')}
+    MERGE /api/v1/namespaces/$NS quiet {metadata: {labels: {${podSecurityPrefix}/enforce: restricted}}}
     settle
-    ${tryPod('os: {name: windows}')}
-    ${tryPod('hostUsers: false, securityContext: {runAsUser: 0}')}
-    ${tryPod('volumes: [{name: a, nfs: {server: a, path: /a}}]', 'securityContext: {runAsNonRoot: false, capabilities: {drop: [all]}}')}`,
+    ${dryRunPod('os: {name: windows}')}
+    ${dryRunPod('hostUsers: false, securityContext: {runAsUser: 0}')}
+    ${dryRunPod('volumes: [{name: a, nfs: {server: a, path: /a}}]', 'securityContext: {runAsNonRoot: false, capabilities: {drop: [all]}}')}`,
   ),
   asExclusive(
-    scripted(
+    scriptedScenario(
       'plugin-node-restriction',
       `
     ${grantAllVerbs('system:node:$NS', "'*'")}

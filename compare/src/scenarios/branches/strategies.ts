@@ -2,8 +2,8 @@
 // Kubernetes and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { scripted } from '../api/script.js';
-import { mirrorAnnotation, podYaml, rbacPath, tryPod } from './parts.js';
+import { scriptedScenario } from '../api/script.js';
+import { mirrorAnnotation, podYaml, rbacPath, dryRunPod } from './parts.js';
 
 const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
 const reviewsPath = '/apis/authorization.k8s.io/v1/subjectaccessreviews';
@@ -18,14 +18,14 @@ const dryRunService = (spec: string) =>
   `POST v1/services?dryRun=All quiet {spec: {${spec}, ports: [{port: 1}]}, metadata: {name: b}}`;
 
 const hpaMetricsYaml = (
-  side: string,
+  valueField: string,
   averageType: string,
-  utilization: string,
-) => `[{type: Resource, resource: {name: cpu, ${side}:
-      {${utilization} averageUtilization: 5}}}, {type: Object, object: {describedObject: {apiVersion: v1, kind: Service, name: a},
-      metric: {name: a}, ${side}: {${averageType} averageValue: 1}}}, {type: Pods, pods: {metric: {name: a, selector: {matchLabels:
-      {a: b}}}, ${side}: {${averageType} averageValue: 1}}}, {type: ContainerResource, containerResource: {name: cpu, container: a,
-      ${side}: {${utilization} averageUtilization: 1}}}, {type: External, external: {metric: {name: a}, ${side}: {${averageType}
+  utilizationType: string,
+) => `[{type: Resource, resource: {name: cpu, ${valueField}:
+      {${utilizationType} averageUtilization: 5}}}, {type: Object, object: {describedObject: {apiVersion: v1, kind: Service, name: a},
+      metric: {name: a}, ${valueField}: {${averageType} averageValue: 1}}}, {type: Pods, pods: {metric: {name: a, selector: {matchLabels:
+      {a: b}}}, ${valueField}: {${averageType} averageValue: 1}}}, {type: ContainerResource, containerResource: {name: cpu, container: a,
+      ${valueField}: {${utilizationType} averageUtilization: 1}}}, {type: External, external: {metric: {name: a}, ${valueField}: {${averageType}
       averageValue: 1}}}]`;
 const hpaFields = 'maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: a}';
 const alphaPrefix = 'autoscaling.alpha.kubernetes.io';
@@ -38,7 +38,7 @@ const autoscalerV1 = 'horizontalpodautoscalers.v1.autoscaling';
 export const strategyScenarios: readonly Scenario[] = [
   {
     divergence: 'the error for a change to a mandatory FlowSchema or priority level',
-    ...scripted(
+    ...scriptedScenario(
       'strategy-mandatory-flows',
       `
     MERGE ${flowControlPath}/flowschemas/catch-all?dryRun=All quiet {spec: {matchingPrecedence: 9000}}
@@ -46,7 +46,7 @@ export const strategyScenarios: readonly Scenario[] = [
     MERGE ${flowControlPath}/prioritylevelconfigurations/catch-all?dryRun=All quiet {spec: {limited: {nominalConcurrencyShares: 9}}}`,
     ),
   },
-  scripted(
+  scriptedScenario(
     'strategy-autoscaler-versions',
     `
     POST autoscaling/v2/horizontalpodautoscalers quiet {metadata: {name: a}, spec: {${hpaFields}, behavior: {scaleUp: {}}, metrics:
@@ -61,7 +61,7 @@ export const strategyScenarios: readonly Scenario[] = [
       '[{"type":"External","external":{"metricName":"a","targetValue":0.5}}]'}}, spec: {${hpaFields}}}
     kubectl get hpa b -o jsonpath={.spec}{.metadata.annotations}`,
   ),
-  scripted(
+  scriptedScenario(
     'strategy-autoscaler-cpu-through-v1',
     `
     POST autoscaling/v2/horizontalpodautoscalers quiet {metadata: {name: a}, spec: {${hpaFields}, metrics: [
@@ -75,7 +75,7 @@ export const strategyScenarios: readonly Scenario[] = [
     kubectl patch ${autoscalerV1} a -p {"spec":{"targetCPUUtilizationPercentage":null}}
     kubectl get hpa a -o jsonpath={.spec}`,
   ),
-  scripted(
+  scriptedScenario(
     'strategy-taken-in-dry-run',
     `
     ${dryRunService('clusterIP: 10.96.0.1')}
@@ -84,14 +84,14 @@ export const strategyScenarios: readonly Scenario[] = [
   ),
   {
     divergence: 'a Service whose `healthCheckNodePort` is already allocated',
-    ...scripted(
+    ...scriptedScenario(
       'strategy-taken-ports',
       `
     POST v1/services {metadata: {name: a}, spec: {type: LoadBalancer, externalTrafficPolicy: Local, healthCheckNodePort: 30043,
       ports: [{port: 1, nodePort: 30043}]}}`,
     ),
   },
-  scripted(
+  scriptedScenario(
     'strategy-pods',
     `
     POST v1/pods quiet ${podYaml('', cpuResources)}
@@ -117,9 +117,9 @@ export const strategyScenarios: readonly Scenario[] = [
       name: a, uid: a}]}}
     MERGE v1/pods/a/status quiet {status: {conditions: [{type: A, status: 'True', observedGeneration: 1}]}}
     MERGE v1/pods/a/status {status: {conditions: [{type: A, status: 'False'}]}}
-    ${tryPod('resources: {limits: {cpu: 1}}', cpuResources)}
-    ${tryPod('resources: {limits: {cpu: 1}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}')}
-    ${tryPod('resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 4Mi}}')}
+    ${dryRunPod('resources: {limits: {cpu: 1}}', cpuResources)}
+    ${dryRunPod('resources: {limits: {cpu: 1}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}')}
+    ${dryRunPod('resources: {limits: {cpu: 1, hugepages-2Mi: 2Mi}}', 'resources: {limits: {cpu: 1, hugepages-2Mi: 4Mi}}')}
     POST v1/pods/gated/binding {metadata: {name: gated}, target: {name: a}}
     POST v1/pods/a/binding {metadata: {name: a, uid: a}, target: {name: a}}
     POST v1/pods/a/binding {metadata: {name: a}, target: {kind: Pod}}
@@ -132,7 +132,7 @@ export const strategyScenarios: readonly Scenario[] = [
     POST v1/pods/a/eviction ${evictionYaml('preconditions: {uid: a}')}
     POST v1/pods/a/eviction ${evictionYaml('dryRun: [Some]')}`,
   ),
-  scripted(
+  scriptedScenario(
     'strategy-services',
     `
     POST v1/services quiet {metadata: {name: a}, spec: {type: LoadBalancer, loadBalancerClass: a.io/b, externalTrafficPolicy: Local,
@@ -150,7 +150,7 @@ export const strategyScenarios: readonly Scenario[] = [
     DELETE v1/services/a quiet
     GET v1/endpoints/a`,
   ),
-  scripted(
+  scriptedScenario(
     'strategy-fixed-objects',
     `
     MERGE ${flowControlPath}/flowschemas/exempt?dryRun=All quiet {metadata: {labels: {a: b}}}
@@ -171,7 +171,7 @@ export const strategyScenarios: readonly Scenario[] = [
     POST /apis/resource.k8s.io/v1/deviceclasses?dryRun=All {metadata: {name: a}, spec: {selectors: [{cel: {expression:
       '${'[0,1,2,3,4,5,6,7,8,9].all(x, '.repeat(6)}x < 10))))))'}}]}}`,
   ),
-  scripted(
+  scriptedScenario(
     'strategy-reviews',
     `
     ${postAccessReview('fieldSelector: {}')}

@@ -14,23 +14,23 @@ function pick(random: Random, choices: string): string {
   return texts[random.int(texts.length)] ?? '';
 }
 
-const pickWeighted = (random: Random, usual: string, rareChoices: string) =>
-  pick(random, random.int(10) === 0 ? rareChoices : usual);
+const pickWeighted = (random: Random, usualChoices: string, rareChoices: string) =>
+  pick(random, random.int(10) === 0 ? rareChoices : usualChoices);
 const repeat = (length: number, make: () => string) => Array.from({ length }, make);
 
 function pickDecimal(random: Random): string {
-  const whole = pickWeighted(
+  const integerPart = pickWeighted(
     random,
     `0|1|5|1000|1024|${random.int(5_000)}`,
     '|007|9223372036854775807|9223372036854775808',
   );
   return (
-    whole +
+    integerPart +
     pickWeighted(random, `|||.5|.${random.int(10_000)}`, '.|.000|.0000000001|.99999999999999999999|.1.2|,5')
   );
 }
 
-const sign = (random: Random) => pickWeighted(random, '', '-|+|-|+|--| ');
+const pickSign = (random: Random) => pickWeighted(random, '', '-|+|-|+|--| ');
 
 function pickQuantity(random: Random): string {
   const suffix = pickWeighted(
@@ -38,16 +38,16 @@ function pickQuantity(random: Random): string {
     '|n|u|m|k|M|G|T|P|Ki|Mi|Gi|Ti|Pi|Ei|e3|E2|e-2|e+10|e-12',
     'K|ki|mi|MB| Gi|e|e1.5|Gi1|-1|e003|i|%',
   );
-  return sign(random) + pickDecimal(random) + suffix;
+  return pickSign(random) + pickDecimal(random) + suffix;
 }
 
 function pickDuration(random: Random): string {
   const pickPart = () =>
     pickDecimal(random) + pickWeighted(random, 'ns|us|µs|μs|ms|s|m|h', '|d|S| s|min|s |é|"|constructor');
-  return sign(random) + repeat(1 + random.int(2), pickPart).join('');
+  return pickSign(random) + repeat(1 + random.int(2), pickPart).join('');
 }
 
-function schedule(random: Random): string {
+function pickSchedule(random: Random): string {
   const pickValue = () =>
     pickWeighted(random, '1|2|3|5|6', '0|7|13|24|32|60|jan|DEC|sun|Fri|L|+1|01||*|1#2|99999999999999999999');
   const pickRange = () =>
@@ -77,13 +77,13 @@ function cronJobRequest(text: string, namespace: string): Request {
  * quantities are canonicalized before the comparison.
  */
 function capacityRequest(text: string, namespace: string): Request {
-  const stored = (value: unknown) => (value === text.trim() ? parseQuantity(value)?.text : value);
+  const canonicalize = (value: unknown) => (value === text.trim() ? parseQuantity(value)?.text : value);
   return {
     path: `/apis/storage.k8s.io/v1/namespaces/${namespace}/csistoragecapacities?dryRun=All`,
     body: { metadata: { name: 'a' }, storageClassName: 'a', maximumVolumeSize: text },
     select: (response) =>
       response.code === 201 && isObject(response.body)
-        ? stored(response.body.maximumVolumeSize)
+        ? canonicalize(response.body.maximumVolumeSize)
         : errorMessageOrCode(response),
   };
 }
@@ -111,5 +111,5 @@ function generateScenario(name: string, generate: (random: Random) => string, bu
 export const valueScenarios: readonly Scenario[] = [
   generateScenario('generated-quantities', pickQuantity, capacityRequest),
   generateScenario('generated-durations', (random) => `@every ${pickDuration(random)}`, cronJobRequest),
-  generateScenario('generated-schedules', schedule, cronJobRequest),
+  generateScenario('generated-schedules', pickSchedule, cronJobRequest),
 ];

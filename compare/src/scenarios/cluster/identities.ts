@@ -3,7 +3,7 @@
 
 import type { CertificateSigningRequest, Secret } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
-import { makeManifest, withLabel } from './objects.js';
+import { makeManifest, selectorIn } from './objects.js';
 
 /** O=system:nodes, CN=system:node:new */
 const nodeCsr = `-----BEGIN CERTIFICATE REQUEST-----
@@ -35,7 +35,7 @@ export const identityScenarios: readonly Scenario[] = [
     name: 'token-secrets',
     covers: ['serviceaccount-token'],
     async run(session) {
-      const tokenSecret = (name: string) =>
+      const makeTokenSecret = (name: string) =>
         makeManifest(
           'v1',
           'Secret',
@@ -44,7 +44,7 @@ export const identityScenarios: readonly Scenario[] = [
         );
       await session.create(
         ...['robot', 'listed'].map((name) => makeManifest('v1', 'ServiceAccount', name, { secrets: [{ name }] })),
-        ...['robot', 'listed', 'nobody'].map(tokenSecret),
+        ...['robot', 'listed', 'nobody'].map(makeTokenSecret),
       );
       await session.snapshot('filled', { nondeterministic: ['Secret.data'] });
       session.record('keys', Object.keys((await session.get<Secret>('secrets/robot'))?.data ?? {}).sort());
@@ -67,7 +67,7 @@ export const identityScenarios: readonly Scenario[] = [
           { name },
           {
             ...readOnlyRules('nodes'),
-            aggregationRule: { clusterRoleSelectors: [withLabel(name, 'first'), withLabel(name, 'second')] },
+            aggregationRule: { clusterRoleSelectors: [selectorIn(name, 'first'), selectorIn(name, 'second')] },
           },
         ),
       );
@@ -83,16 +83,16 @@ export const identityScenarios: readonly Scenario[] = [
     covers: ['csrapproving', 'csrsigning', 'csrcleaner'],
     async run(session) {
       const clientUsages = ['digital signature', 'client auth'];
-      const server = ['digital signature', 'server auth'];
+      const serverUsages = ['digital signature', 'server auth'];
       const csrCases = [
         ['user', userCsr, 'kube-apiserver-client', ['client auth'], 'approve'],
         ['denied', userCsr, 'kube-apiserver-client', clientUsages, 'deny'],
-        ['server', userCsr, 'kube-apiserver-client', server, 'approve'],
+        ['server', userCsr, 'kube-apiserver-client', serverUsages, 'approve'],
         ['no-auth', userCsr, 'kube-apiserver-client', ['digital signature'], 'approve'],
         ['node', nodeCsr, 'kube-apiserver-client-kubelet', clientUsages, undefined],
-        ['no-node', userCsr, 'kube-apiserver-client-kubelet', server, 'approve'],
+        ['no-node', userCsr, 'kube-apiserver-client-kubelet', serverUsages, 'approve'],
         ['usages', nodeCsr, 'kube-apiserver-client-kubelet', ['client auth'], 'approve'],
-        ['nameless', nodeCsr, 'kubelet-serving', server, 'approve'],
+        ['nameless', nodeCsr, 'kubelet-serving', serverUsages, 'approve'],
       ] as const;
       for (const [suffix, pem, signer, usages, decision] of csrCases) {
         const name = `${session.namespace}-${suffix}`;
@@ -119,7 +119,7 @@ export const identityScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       const configMapsPath = '/api/v1/namespaces/kube-public/configmaps';
-      const secrets = '/api/v1/namespaces/kube-system/secrets';
+      const secretsPath = '/api/v1/namespaces/kube-system/secrets';
       await session.request({
         method: 'POST',
         path: configMapsPath,
@@ -135,7 +135,7 @@ export const identityScenarios: readonly Scenario[] = [
         };
         await session.request({
           method: 'POST',
-          path: secrets,
+          path: secretsPath,
           body: makeManifest('v1', 'Secret', `bootstrap-token-${tokenId}`, {
             type: 'bootstrap.kubernetes.io/token',
             stringData,
@@ -145,7 +145,7 @@ export const identityScenarios: readonly Scenario[] = [
       await session.settle();
       await session.kubectl('get secrets -n kube-system --field-selector type=bootstrap.kubernetes.io/token');
       await session.request({ path: `${configMapsPath}/cluster-info` });
-      for (const path of [`${secrets}/bootstrap-token-future`, `${configMapsPath}/cluster-info`])
+      for (const path of [`${secretsPath}/bootstrap-token-future`, `${configMapsPath}/cluster-info`])
         await session.request({ method: 'DELETE', path });
     },
   },

@@ -6,11 +6,11 @@ import type { Namespace, ResourceQuota } from '@kubelab/api';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Scenario, Session } from '../../contract.js';
 import { makeManifest, makePod, withRequests, makeService, storageFactories } from './objects.js';
-import { createAndSettle, deleteAndWait, schedule, untilGone, untilPhase, untilRunning } from './steps.js';
+import { createAndSettle, deleteAndWait, schedulePods, untilGone, untilPhase, untilRunning } from './steps.js';
 
 const makeQuota = (name: string, hard: object, spec: object = {}) =>
   makeManifest('v1', 'ResourceQuota', name, { spec: { hard, ...spec } });
-const withFinalizer = { name: 'held', finalizers: ['example.com/hold'] };
+const finalizerMetadata = { name: 'held', finalizers: ['example.com/hold'] };
 
 function waitForConditions(session: Session): Promise<void> {
   return session.until(
@@ -48,9 +48,9 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['namespace'],
     async run(session) {
       await session.create(
-        makeManifest('v1', 'ConfigMap', withFinalizer),
+        makeManifest('v1', 'ConfigMap', finalizerMetadata),
         makeManifest('v1', 'Secret', 'plain'),
-        makeManifest('rbac.authorization.k8s.io/v1', 'Role', withFinalizer),
+        makeManifest('rbac.authorization.k8s.io/v1', 'Role', finalizerMetadata),
       );
       await session.delete(`namespaces/${session.namespace}`);
       await waitForConditions(session);
@@ -66,7 +66,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     slow: true,
     covers: ['namespace'],
     async run(session) {
-      await schedule(session, makePod('web', { terminationGracePeriodSeconds: 12 }));
+      await schedulePods(session, makePod('web', { terminationGracePeriodSeconds: 12 }));
       await session.create(makeManifest('v1', 'ConfigMap', 'settings'));
       await session.kubelet.holdTermination(true);
       await session.delete(`namespaces/${session.namespace}`);
@@ -87,7 +87,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['namespace'],
     async run(session) {
       const target = `namespaces/${session.namespace}`;
-      await session.patch(target, { metadata: { finalizers: withFinalizer.finalizers } });
+      await session.patch(target, { metadata: { finalizers: finalizerMetadata.finalizers } });
       await session.delete(target);
       await waitForConditions(session);
       await session.snapshot('empty');
@@ -99,7 +99,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     name: 'quota-compute',
     covers: ['resourcequota'],
     async run(session) {
-      await schedule(session, makePod('before', withRequests({ cpu: '300m', memory: '100Mi' })));
+      await schedulePods(session, makePod('before', withRequests({ cpu: '300m', memory: '100Mi' })));
       await session.create(
         makeQuota('compute', {
           pods: 3,
@@ -111,7 +111,7 @@ export const namespaceScenarios: readonly Scenario[] = [
       );
       await session.snapshot('counted');
       await session.create(makePod('unspecified'), makePod('large', withRequests({ cpu: 1, memory: '1Gi' })));
-      await schedule(session, makePod('whole', { resources: { requests: { cpu: '500m', memory: '1M' } } }));
+      await schedulePods(session, makePod('whole', { resources: { requests: { cpu: '500m', memory: '1M' } } }));
       await session.snapshot('admitted');
       await session.kubelet.setPod('before', 'succeeded');
       await deleteAndWait(session, 'pods/whole');
@@ -159,11 +159,11 @@ export const namespaceScenarios: readonly Scenario[] = [
     name: 'quota-scopes',
     covers: ['resourcequota'],
     async run(session) {
-      const scoped = (scopeName: string, operator: string, values?: string[]) => ({
+      const scopeSelectorSpec = (scopeName: string, operator: string, values?: string[]) => ({
         scopeSelector: { matchExpressions: [{ scopeName, operator, values }] },
       });
       const { makePvc } = storageFactories(session.namespace);
-      await schedule(
+      await schedulePods(
         session,
         makePod('plain'),
         makePod('timed', { activeDeadlineSeconds: 600, ...withRequests({ cpu: '1m' }) }),
@@ -174,8 +174,8 @@ export const namespaceScenarios: readonly Scenario[] = [
         ...['BestEffort', 'NotBestEffort', 'Terminating', 'NotTerminating', 'CrossNamespacePodAffinity'].map(
           (scope) => makeQuota(scope.toLowerCase(), { pods: 2 }, { scopes: [scope] }),
         ),
-        makeQuota('classless', { pods: 2 }, scoped('PriorityClass', 'DoesNotExist')),
-        makeQuota('gold', { persistentvolumeclaims: 1 }, scoped('VolumeAttributesClass', 'In', ['gold'])),
+        makeQuota('classless', { pods: 2 }, scopeSelectorSpec('PriorityClass', 'DoesNotExist')),
+        makeQuota('gold', { persistentvolumeclaims: 1 }, scopeSelectorSpec('VolumeAttributesClass', 'In', ['gold'])),
       );
       await session.create(makePod('third'), makePvc('second', { volumeAttributesClassName: 'gold' }));
       await session.patch('pods/plain', { spec: { activeDeadlineSeconds: 600 } });
@@ -257,7 +257,7 @@ export const namespaceScenarios: readonly Scenario[] = [
     covers: ['namespace'],
     async run(session) {
       await session.create(
-        makePod(withFinalizer, { nodeName: 'node-0', terminationGracePeriodSeconds: 1 }),
+        makePod(finalizerMetadata, { nodeName: 'node-0', terminationGracePeriodSeconds: 1 }),
         makeManifest('v1', 'ConfigMap', 'settings'),
       );
       await untilRunning(session, 'held');

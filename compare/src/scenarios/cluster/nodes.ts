@@ -4,9 +4,9 @@
 import type { Node } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
 import { appMetadata, makeManifest, makePod, withRequests, makeService } from './objects.js';
-import { createAndSettle, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
+import { createAndSettle, schedulePods, untilEvent, untilGone, untilPhase } from './steps.js';
 
-const tolerant = { tolerations: [{ operator: 'Exists' }] };
+const tolerateAll = { tolerations: [{ operator: 'Exists' }] };
 
 function waitForTaintCount(session: Session, count: number): Promise<void> {
   const hasTaints = async () => ((await session.get<Node>('nodes/a'))?.spec?.taints ?? []).length === count;
@@ -79,10 +79,10 @@ export const nodeScenarios: readonly Scenario[] = [
     slow: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
-      await schedule(session, makePod(appMetadata('web'), { nodeName: 'a', ...tolerant }));
+      await schedulePods(session, makePod(appMetadata('web'), { nodeName: 'a', ...tolerateAll }));
       await session.create(makeService('web'));
-      const seenMs = Date.now() + 6_000;
-      await session.until('the controller has seen the node ready', async () => Date.now() > seenMs);
+      const waitUntilMs = Date.now() + 6_000;
+      await session.until('the controller has seen the node ready', async () => Date.now() > waitUntilMs);
       await session.kubelet.setNode('a', 'unready');
       await waitForTaintCount(session, 2);
       await session.snapshot('not ready');
@@ -98,9 +98,9 @@ export const nodeScenarios: readonly Scenario[] = [
     slow: true,
     async run(session) {
       for (const name of ['a', 'b', 'c']) await session.kubelet.addNode(name);
-      await schedule(
+      await schedulePods(
         session,
-        makePod('stays', { nodeName: 'a', ...tolerant }),
+        makePod('stays', { nodeName: 'a', ...tolerateAll }),
         makePod('leaves', {
           nodeName: 'a',
           tolerations: [{ operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 1 }],
@@ -132,7 +132,7 @@ export const nodeScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a');
-      const tolerating = (name: string, ...seconds: (number | undefined)[]) =>
+      const podWithTolerations = (name: string, ...seconds: (number | undefined)[]) =>
         makePod(name, {
           tolerations: seconds.map((tolerationSeconds) => ({
             key: 'repair',
@@ -141,12 +141,12 @@ export const nodeScenarios: readonly Scenario[] = [
             tolerationSeconds,
           })),
         });
-      await schedule(
+      await schedulePods(
         session,
         makePod('at-once'),
-        tolerating('soon', 1),
-        tolerating('late', 600),
-        tolerating('never', undefined, 1),
+        podWithTolerations('soon', 1),
+        podWithTolerations('late', 600),
+        podWithTolerations('never', undefined, 1),
       );
       await session.kubelet.holdTermination(true);
       await session.kubectl('taint node a repair:NoExecute');
@@ -180,7 +180,7 @@ export const nodeScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await createAndSettle(session, makeManifest('v1', 'Node', 'a'));
-      await schedule(session, makePod('web'));
+      await schedulePods(session, makePod('web'));
       await session.snapshot('registered');
       await session.kubectl('get nodes');
     },
@@ -191,7 +191,7 @@ export const nodeScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a');
-      await schedule(session, makePod('web', withRequests({ cpu: '100m' })));
+      await schedulePods(session, makePod('web', withRequests({ cpu: '100m' })));
       await session.kubectl('drain a');
       await session.kubectl('drain a --force');
       await session.snapshot('drained');

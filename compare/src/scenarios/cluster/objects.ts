@@ -39,24 +39,24 @@ export const storageRequest = (storage: string) => ({ resources: { requests: { s
  */
 export function storageFactories(storageClassName: string) {
   const driver = `${storageClassName}.example.com`;
-  const shared = { storageClassName, accessModes: ['ReadWriteOnce'] };
+  const commonSpec = { storageClassName, accessModes: ['ReadWriteOnce'] };
   return {
     driver,
-    storageClass: (fields: object = {}) =>
+    makeStorageClass: (fields: object = {}) =>
       makeManifest('storage.k8s.io/v1', 'StorageClass', storageClassName, { provisioner: driver, ...fields }),
     makePvc: (nameOrMetadata: NameOrMetadata, spec: object = {}) =>
       makeManifest('v1', 'PersistentVolumeClaim', nameOrMetadata, {
-        spec: { ...shared, ...storageRequest('1Gi'), ...spec },
+        spec: { ...commonSpec, ...storageRequest('1Gi'), ...spec },
       }),
-    volume: (name: string, spec: object = {}, metadata: object = {}) => {
-      const defaults = { ...shared, capacity: { storage: '1Gi' }, csi: { driver, volumeHandle: name } };
+    makePv: (name: string, spec: object = {}, metadata: object = {}) => {
+      const defaults = { ...commonSpec, capacity: { storage: '1Gi' }, csi: { driver, volumeHandle: name } };
       const nameOrMetadata = { name: `${storageClassName}-${name}`, ...metadata };
       return makeManifest('v1', 'PersistentVolume', nameOrMetadata, { spec: { ...defaults, ...spec } });
     },
   };
 }
 
-export const withLabel = (key: string, ...values: string[]) => ({
+export const selectorIn = (key: string, ...values: string[]) => ({
   matchExpressions: [{ key, operator: 'In', values }],
 });
 

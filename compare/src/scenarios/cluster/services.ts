@@ -3,7 +3,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { appMetadata, withContainer, inZone, makeManifest, makePod, makeService } from './objects.js';
-import { createAndSettle, deleteAndWait, schedule, untilEvent, untilGone } from './steps.js';
+import { createAndSettle, deleteAndWait, schedulePods, untilEvent, untilGone } from './steps.js';
 
 const podWithPorts = (name: string, ports: Readonly<Record<string, number>>, image = 'web') =>
   makePod(
@@ -13,7 +13,7 @@ const podWithPorts = (name: string, ports: Readonly<Record<string, number>>, ima
       ports: Object.entries(ports).map(([port, containerPort]) => ({ name: port, containerPort })),
     }),
   );
-const unready = withContainer({ image: 'unready' });
+const unreadySpec = withContainer({ image: 'unready' });
 /**
  * Kubernetes may write an EndpointSlice without ports several times, and only the first write sets the
  * last-change-trigger-time annotation. The affected fields are not compared.
@@ -33,7 +33,7 @@ export const serviceScenarios: readonly Scenario[] = [
     async run(session) {
       await session.create(makeService(appMetadata('web')));
       await session.snapshot('no pods');
-      await schedule(session, makePod(appMetadata('a'), unready));
+      await schedulePods(session, makePod(appMetadata('a'), unreadySpec));
       await session.snapshot('not ready');
       await session.kubelet.setPod('a', 'ready');
       await session.snapshot('ready');
@@ -52,7 +52,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-ports',
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
-      await schedule(
+      await schedulePods(
         session,
         podWithPorts('a', { http: 80, admin: 90 }),
         podWithPorts('b', { http: 80 }),
@@ -76,9 +76,9 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-headless',
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
-      await schedule(
+      await schedulePods(
         session,
-        makePod(appMetadata('a'), { hostname: 'a', subdomain: 'peers', ...unready }),
+        makePod(appMetadata('a'), { hostname: 'a', subdomain: 'peers', ...unreadySpec }),
         makePod(appMetadata('done'), { restartPolicy: 'Never', ...withContainer({ image: 'succeeded' }) }),
       );
       await session.create(
@@ -97,7 +97,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-service-changes',
     covers: ['endpoints', 'endpointslice', 'endpointslicemirroring'],
     async run(session) {
-      await schedule(session, makePod(appMetadata('a')), makePod(appMetadata('b', 'db')));
+      await schedulePods(session, makePod(appMetadata('a')), makePod(appMetadata('b', 'db')));
       await createAndSettle(session, makeService('web'), makeService('alias'));
       await session.patch('services/web', { metadata: { labels: { team: 'red' } } });
       await session.snapshot('labelled');
@@ -137,7 +137,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-repair',
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
-      await schedule(session, makePod(appMetadata('a')));
+      await schedulePods(session, makePod(appMetadata('a')));
       await createAndSettle(session, makeService('web'));
       await session.delete('endpoints/web');
       await session.kubectl('delete endpointslices --all --wait=false');
@@ -181,11 +181,11 @@ export const serviceScenarios: readonly Scenario[] = [
     async run(session) {
       await session.kubelet.addNode('a', inZone('a'));
       await session.kubelet.addNode('b');
-      await schedule(
+      await schedulePods(
         session,
         makePod(appMetadata('a'), { nodeName: 'a' }),
         makePod(appMetadata('b'), { nodeName: 'b' }),
-        makePod(appMetadata('c'), { nodeName: 'a', ...unready }),
+        makePod(appMetadata('c'), { nodeName: 'a', ...unreadySpec }),
       );
       for (const trafficDistribution of ['PreferClose', 'PreferSameZone', 'PreferSameNode'])
         await session.create(makeService(trafficDistribution.toLowerCase(), { trafficDistribution }));
@@ -200,15 +200,15 @@ export const serviceScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
-      await schedule(session, makePod(appMetadata('a'), { nodeName: 'a' }));
+      await schedulePods(session, makePod(appMetadata('a'), { nodeName: 'a' }));
       const ignoreEventCounts = { nondeterministic: ['Event.count'] };
       await session.create(
         makeService({ name: 'web', annotations: { 'service.kubernetes.io/topology-mode': 'Auto' } }),
       );
       await session.snapshot('too few endpoints', ignoreEventCounts);
-      await schedule(session, makePod(appMetadata('b'), { nodeName: 'b' }));
+      await schedulePods(session, makePod(appMetadata('b'), { nodeName: 'b' }));
       await session.snapshot('hints', ignoreEventCounts);
-      await schedule(session, makePod(appMetadata('c'), { nodeName: 'b' }));
+      await schedulePods(session, makePod(appMetadata('c'), { nodeName: 'b' }));
       await session.snapshot('uneven', ignoreEventCounts);
       await deleteAndWait(session, 'pods/c');
       await session.kubectl('annotate service web service.kubernetes.io/topology-mode-');
@@ -219,7 +219,7 @@ export const serviceScenarios: readonly Scenario[] = [
     name: 'endpoints-port-order',
     covers: ['endpoints', 'endpointslice'],
     async run(session) {
-      await schedule(session, makePod(appMetadata('a')));
+      await schedulePods(session, makePod(appMetadata('a')));
       const ports = Object.entries({
         http: 80,
         https: 443,

@@ -5,7 +5,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import type { Session } from '../../contract.js';
 
 /** Creates the pods one by one, and waits until each pod has started or is reported as unschedulable. */
-export async function schedule(session: Session, ...pods: { metadata: { name: string } }[]): Promise<void> {
+export async function schedulePods(session: Session, ...pods: { metadata: { name: string } }[]): Promise<void> {
   for (const pod of pods) {
     const { name } = pod.metadata;
     await session.create(pod);

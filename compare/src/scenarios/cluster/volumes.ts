@@ -10,9 +10,9 @@ import {
   makePod,
   storageFactories,
   storageRequest,
-  withLabel,
+  selectorIn,
 } from './objects.js';
-import { createBoundPvcs, createAndSettle, deleteAndWait, schedule, untilEvent, untilGone, untilPhase } from './steps.js';
+import { createBoundPvcs, createAndSettle, deleteAndWait, schedulePods, untilEvent, untilGone, untilPhase } from './steps.js';
 
 /**
  * Event counts vary between runs, because the PV controller repeats its Events at each resync (every 15 s).
@@ -25,21 +25,21 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-matching',
     covers: ['persistentvolume-binder'],
     async run(session) {
-      const { makePvc, volume } = storageFactories(session.namespace);
+      const { makePvc, makePv } = storageFactories(session.namespace);
       const withSize = (storage: string) => ({ capacity: { storage } });
       await createAndSettle(
         session,
-        volume('tiny', withSize('1Mi')),
-        volume('small', withSize('2Gi')),
-        volume('large', withSize('9Gi')),
-        volume('many', { accessModes: ['ReadWriteOnce', 'ReadWriteMany'] }),
-        volume('block', { volumeMode: 'Block' }),
-        volume('gold', withSize('20Gi'), { labels: { tier: 'gold' } }),
+        makePv('tiny', withSize('1Mi')),
+        makePv('small', withSize('2Gi')),
+        makePv('large', withSize('9Gi')),
+        makePv('many', { accessModes: ['ReadWriteOnce', 'ReadWriteMany'] }),
+        makePv('block', { volumeMode: 'Block' }),
+        makePv('gold', withSize('20Gi'), { labels: { tier: 'gold' } }),
       );
       await session.create(
         makePvc('data'),
         makePvc('block', { volumeMode: 'Block' }),
-        makePvc('gold', { selector: withLabel('tier', 'gold') }),
+        makePvc('gold', { selector: selectorIn('tier', 'gold') }),
         makePvc('huge', storageRequest('1Ti')),
         makePvc('classless', { storageClassName: '', ...storageRequest('1Pi') }),
       );
@@ -53,12 +53,12 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['persistentvolume-binder'],
     async run(session) {
       const { namespace } = session;
-      const { makePvc, volume } = storageFactories(namespace);
+      const { makePvc, makePv } = storageFactories(namespace);
       await createAndSettle(
         session,
-        volume('free'),
-        volume('wanted'),
-        volume('reserved', { claimRef: { namespace, name: 'owner' } }),
+        makePv('free'),
+        makePv('wanted'),
+        makePv('reserved', { claimRef: { namespace, name: 'owner' } }),
       );
       const forVolume = (name: string) => ({ volumeName: `${namespace}-${name}` });
       const forFreeVolume = forVolume('free');
@@ -82,15 +82,15 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['persistentvolume-binder'],
     async run(session) {
       const { namespace } = session;
-      const { makePvc, volume, driver } = storageFactories(namespace);
+      const { makePvc, makePv, driver } = storageFactories(namespace);
       const deletePolicy = { persistentVolumeReclaimPolicy: 'Delete' };
       const volumes = [
-        volume('kept'),
-        volume('csi', deletePolicy),
-        volume('made', deletePolicy, { annotations: { 'pv.kubernetes.io/provisioned-by': driver } }),
-        volume('nfs', { ...deletePolicy, csi: undefined, nfs: { server: 'nfs', path: '/' } }),
-        volume('host', { ...deletePolicy, csi: undefined, hostPath: { path: '/nonexistent/data' } }),
-        volume('recycled', { persistentVolumeReclaimPolicy: 'Recycle' }),
+        makePv('kept'),
+        makePv('csi', deletePolicy),
+        makePv('made', deletePolicy, { annotations: { 'pv.kubernetes.io/provisioned-by': driver } }),
+        makePv('nfs', { ...deletePolicy, csi: undefined, nfs: { server: 'nfs', path: '/' } }),
+        makePv('host', { ...deletePolicy, csi: undefined, hostPath: { path: '/nonexistent/data' } }),
+        makePv('recycled', { persistentVolumeReclaimPolicy: 'Recycle' }),
       ];
       await createAndSettle(session, ...volumes);
       await createBoundPvcs(session, ...volumes.map(({ metadata: { name } }) => makePvc(name, { volumeName: name })));
@@ -104,11 +104,11 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-protection',
     covers: ['persistentvolumeclaim-protection', 'persistentvolume-protection'],
     async run(session) {
-      const { makePvc, volume } = storageFactories(session.namespace);
+      const { makePvc, makePv } = storageFactories(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
-      await createAndSettle(session, volume('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
+      await createAndSettle(session, makePv('data', { csi: undefined, nfs: { server: 'nfs', path: '/' } }));
       await createBoundPvcs(session, makePvc('data'));
-      await schedule(session, makePod('web', withPvcVolumes('data')));
+      await schedulePods(session, makePod('web', withPvcVolumes('data')));
       await session.patch(dataClaim, { metadata: { finalizers: null } });
       await session.patch(dataVolume, { metadata: { finalizers: null } });
       await session.snapshot('protected again');
@@ -126,9 +126,9 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-lost',
     covers: ['persistentvolume-binder'],
     async run(session) {
-      const { makePvc, volume } = storageFactories(session.namespace);
+      const { makePvc, makePv } = storageFactories(session.namespace);
       const dataVolume = `persistentvolumes/${session.namespace}-data`;
-      await createAndSettle(session, volume('data'));
+      await createAndSettle(session, makePv('data'));
       await createBoundPvcs(session, makePvc('data'));
       const annotations = { 'pv.kubernetes.io/bind-completed': 'yes' };
       await session.create(
@@ -153,8 +153,8 @@ export const volumeScenarios: readonly Scenario[] = [
         late: { volumeBindingMode: 'WaitForFirstConsumer' },
       };
       for (const [name, fields] of Object.entries(storageClassFields)) {
-        const { makePvc, storageClass } = storageFactories(`${session.namespace}-${name}`);
-        await createAndSettle(session, storageClass(fields));
+        const { makePvc, makeStorageClass } = storageFactories(`${session.namespace}-${name}`);
+        await createAndSettle(session, makeStorageClass(fields));
         await session.create(makePvc(name));
       }
       await session.snapshot('waiting', ignoreEventCounts);
@@ -167,8 +167,8 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-expansion',
     covers: ['persistentvolume-expander'],
     async run(session) {
-      const { makePvc, volume, storageClass } = storageFactories(session.namespace);
-      await createAndSettle(session, storageClass({ allowVolumeExpansion: true }), volume('data'));
+      const { makePvc, makePv, makeStorageClass } = storageFactories(session.namespace);
+      await createAndSettle(session, makeStorageClass({ allowVolumeExpansion: true }), makePv('data'));
       await createBoundPvcs(session, makePvc('data'));
       await session.patch(dataClaim, { spec: storageRequest('2Gi') });
       await session.snapshot('requested');
@@ -182,7 +182,7 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'volume-attributes',
     covers: ['volumeattributesclass-protection', 'persistentvolume-binder'],
     async run(session) {
-      const { makePvc, volume, driver } = storageFactories(session.namespace);
+      const { makePvc, makePv, driver } = storageFactories(session.namespace);
       const attributesClass = { volumeAttributesClassName: session.namespace };
       const target = `volumeattributesclasses/${session.namespace}`;
       await createAndSettle(
@@ -191,8 +191,8 @@ export const volumeScenarios: readonly Scenario[] = [
           driverName: driver,
           parameters: { iops: '100' },
         }),
-        volume('plain'),
-        volume('tuned', { ...attributesClass, capacity: { storage: '2Gi' } }),
+        makePv('plain'),
+        makePv('tuned', { ...attributesClass, capacity: { storage: '2Gi' } }),
       );
       await createBoundPvcs(session, makePvc('data', attributesClass));
       await session.delete(target);
@@ -233,12 +233,12 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['attachdetach'],
     exclusive: true,
     async run(session) {
-      const { makePvc, volume } = storageFactories(session.namespace);
+      const { makePvc, makePv } = storageFactories(session.namespace);
       const annotations = { 'volumes.kubernetes.io/controller-managed-attach-detach': 'true' };
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, { metadata: { annotations } });
-      await createAndSettle(session, volume('data'));
+      await createAndSettle(session, makePv('data'));
       await createBoundPvcs(session, makePvc('data'));
-      await schedule(session, makePod('first', { ...withPvcVolumes('data'), nodeName: 'a' }));
+      await schedulePods(session, makePod('first', { ...withPvcVolumes('data'), nodeName: 'a' }));
       const findAttachment = async (node: string) =>
         (await session.list('volumeattachments')).find(({ spec }) => propertiesOf(spec).nodeName === node);
       await session.until('an attachment', () => findAttachment('a'));
@@ -246,7 +246,7 @@ export const volumeScenarios: readonly Scenario[] = [
         status: { attached: true },
       });
       await untilEvent(session, 'SuccessfulAttachVolume');
-      await schedule(session, makePod('second', { ...withPvcVolumes('data'), nodeName: 'b' }));
+      await schedulePods(session, makePod('second', { ...withPvcVolumes('data'), nodeName: 'b' }));
       await untilEvent(session, 'FailedAttachVolume');
       await session.snapshot('attached to one node');
       await deleteAndWait(session, 'pods/first');
@@ -260,14 +260,14 @@ export const volumeScenarios: readonly Scenario[] = [
     exclusive: true,
     slow: true,
     async run(session) {
-      const { makePvc, storageClass } = storageFactories(session.namespace);
+      const { makePvc, makeStorageClass } = storageFactories(session.namespace);
       await createAndSettle(
         session,
         makePvc('data', { storageClassName: undefined }),
         makePvc('classless', { storageClassName: '' }),
       );
       const annotations = { 'storageclass.kubernetes.io/is-default-class': 'true' };
-      await session.create(storageClass({ metadata: { name: session.namespace, annotations } }));
+      await session.create(makeStorageClass({ metadata: { name: session.namespace, annotations } }));
       await untilEvent(session, 'ExternalProvisioning');
       await session.snapshot('has the class', ignoreEventCounts);
     },
@@ -276,14 +276,14 @@ export const volumeScenarios: readonly Scenario[] = [
     name: 'host-volumes',
     covers: ['persistentvolume-binder', 'persistentvolume-expander'],
     async run(session) {
-      const { makePvc, volume, storageClass } = storageFactories(session.namespace);
-      const source = { csi: undefined, persistentVolumeReclaimPolicy: 'Delete' };
-      const nodeAffinity = { required: { nodeSelectorTerms: [withLabel(hostLabel, 'node-0')] } };
+      const { makePvc, makePv, makeStorageClass } = storageFactories(session.namespace);
+      const commonSpec = { csi: undefined, persistentVolumeReclaimPolicy: 'Delete' };
+      const nodeAffinity = { required: { nodeSelectorTerms: [selectorIn(hostLabel, 'node-0')] } };
       await createAndSettle(
         session,
-        storageClass({ allowVolumeExpansion: true, provisioner: 'kubernetes.io/no-provisioner' }),
-        volume('data', { ...source, hostPath: { path: '/nonexistent/data' } }),
-        volume('local', { ...source, local: { path: '/nonexistent/local' }, nodeAffinity }),
+        makeStorageClass({ allowVolumeExpansion: true, provisioner: 'kubernetes.io/no-provisioner' }),
+        makePv('data', { ...commonSpec, hostPath: { path: '/nonexistent/data' } }),
+        makePv('local', { ...commonSpec, local: { path: '/nonexistent/local' }, nodeAffinity }),
       );
       await createBoundPvcs(
         session,

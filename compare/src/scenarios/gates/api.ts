@@ -14,11 +14,11 @@ const makePodSample = (spec: string, onlyPaths: readonly string[], extraValues: 
   createOnly: true,
 });
 const containersYaml = 'containers: [{name: c, image: i}]';
-const source = 'spec.volumes.0.projected.sources.0';
+const sourcePath = 'spec.volumes.0.projected.sources.0';
 const projectedVolumePod = (name: string, fields: string, extraValues?: Sample['extraValues']) =>
   makePodSample(
     `${containersYaml}, volumes: [{name: v, projected: {sources: [{${name}: {${fields}}}]}}]`,
-    [`${source}.${name}`],
+    [`${sourcePath}.${name}`],
     extraValues,
   );
 const nonCanonicalIps = ['010.0.0.1', '::ffff:10.0.0.1', '2001:DB8::1'];
@@ -37,8 +37,8 @@ const samples: readonly Sample[] = [
   projectedVolumePod('clusterTrustBundle', "name: 'example.com:a:b', path: p"),
   projectedVolumePod('clusterTrustBundle', 'signerName: example.com/a, labelSelector: {}, path: p'),
   projectedVolumePod('podCertificate', 'signerName: example.com/a, keyType: ED25519, keyPath: k', {
-    [`${source}.podCertificate.maxExpirationSeconds`]: [3_600, 10_000_000],
-    [`${source}.podCertificate.certificateChainPath`]: ['k'],
+    [`${sourcePath}.podCertificate.maxExpirationSeconds`]: [3_600, 10_000_000],
+    [`${sourcePath}.podCertificate.certificateChainPath`]: ['k'],
   }),
   makePodSample(`${containersYaml}, hostAliases: [{ip: 10.0.0.1}]`, [], { 'spec.hostAliases.0.ip': nonCanonicalIps }),
   {
@@ -71,7 +71,7 @@ const samples: readonly Sample[] = [
 
 const codeAndMessage = ({ code, body }: ApiResult) => [code, valueAt(body, 'message')];
 
-async function trustBundles(session: Session): Promise<void> {
+async function createTrustBundles(session: Session): Promise<void> {
   const bundlesPathFor = (version: string) => `/apis/certificates.k8s.io/${version}/clustertrustbundles?dryRun=All`;
   const { code } = await session.request({ path: bundlesPathFor('v1'), select: () => 'stable or beta' });
   const path = bundlesPathFor(code === 200 ? 'v1' : 'v1beta1');
@@ -100,7 +100,7 @@ async function trustBundles(session: Session): Promise<void> {
 
 export const gatedApiScenarios: readonly Scenario[] = [
   { name: 'gated-fields', run: (session) => sendChanges(session, samples) },
-  { name: 'gated-trust-bundles', run: trustBundles },
+  { name: 'gated-trust-bundles', run: createTrustBundles },
   {
     name: 'gated-zone-labels',
     exclusive: true,

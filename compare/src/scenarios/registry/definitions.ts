@@ -2,14 +2,14 @@
 // are compared. ../api/script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { anySchema, crdsPath, crdPrefix, things } from '../api/custom.js';
-import { scripted } from '../api/script.js';
-import { freeFormSchema, crdPath, createCrd, joinSteps, thing, version } from './parts.js';
+import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
+import { scriptedScenario } from '../api/script.js';
+import { freeFormSchema, crdPath, createCrd, joinSteps, headerOfThing, crdVersion } from './parts.js';
 
 const stepPerLine = (text: string, makeStep: (line: string) => string) =>
   joinSteps(text.trim().split(/\n */).map(makeStep));
 const dryRunCrd = (spec: string) => `POST ${crdsPath}?dryRun=All quiet {${crdPrefix}, ${spec}}}`;
-const v1 = 'name: v1, served: true, storage: true';
+const v1Fields = 'name: v1, served: true, storage: true';
 const mapList = 'type: array, x-kubernetes-list-type: map, x-kubernetes-list-map-keys';
 const setList = 'type: array, x-kubernetes-list-type: set, items';
 const validationsKey = 'x-kubernetes-validations';
@@ -85,17 +85,17 @@ const versionParts = `
   selectableFields: [{}, {jsonPath: spec}, {jsonPath: .spec}, {jsonPath: .spec.b}, {jsonPath: '.spec[0]'}]
   selectableFields: [{jsonPath: .spec.a}, {jsonPath: .spec.a}, {jsonPath: .metadata.name}]`;
 
-const specs = `
+const crdSpecs = `
   conversion: {}
-  versions: [{${v1}}]
+  versions: [{${v1Fields}}]
   versions: [{name: V1, ${anySchema}}]
-  versions: [{${v1}, ${anySchema}}, {name: v1, ${anySchema}}]
-  versions: [{${v1}, ${anySchema}}, {name: v2, storage: true, subresources: {status: {}}}]
-  versions: [{${v1}, ${anySchema}}, {name: v2, ${anySchema}, additionalPrinterColumns: [{}]}]
-  versions: [{${v1}, ${anySchema}}], preserveUnknownFields: true
-  versions: [{${v1}, ${anySchema}}], conversion: {strategy: A, webhook: {conversionReviewVersions: [v1]}}
-  versions: [{${v1}, ${anySchema}}], conversion: {strategy: Webhook}
-  versions: [{${v1}, ${anySchema}}], conversion: {strategy: Webhook, webhook: {clientConfig: {}, conversionReviewVersions: [a, a]}}`;
+  versions: [{${v1Fields}, ${anySchema}}, {name: v1, ${anySchema}}]
+  versions: [{${v1Fields}, ${anySchema}}, {name: v2, storage: true, subresources: {status: {}}}]
+  versions: [{${v1Fields}, ${anySchema}}, {name: v2, ${anySchema}, additionalPrinterColumns: [{}]}]
+  versions: [{${v1Fields}, ${anySchema}}], preserveUnknownFields: true
+  versions: [{${v1Fields}, ${anySchema}}], conversion: {strategy: A, webhook: {conversionReviewVersions: [v1]}}
+  versions: [{${v1Fields}, ${anySchema}}], conversion: {strategy: Webhook}
+  versions: [{${v1Fields}, ${anySchema}}], conversion: {strategy: Webhook, webhook: {clientConfig: {}, conversionReviewVersions: [a, a]}}`;
 
 /** Borderline valid and invalid values for each string format, separated by `|`. */
 const valuesByFormat = {
@@ -148,18 +148,18 @@ const specValues = `
   keyed: [1]`;
 
 export const crdScenarios: readonly Scenario[] = [
-  scripted(
+  scriptedScenario(
     'definitions-faulty',
     `
-    ${stepPerLine(fieldSchemas, (schema) => dryRunCrd(`versions: [${version('v1', `a: {${schema}}`)}]`))}
-    ${stepPerLine(rootSchemas, (root) => dryRunCrd(`versions: [{${v1}, subresources: {status: {}}, schema: {openAPIV3Schema: {${root}}}}]`))}
-    ${stepPerLine(versionParts, (part) => dryRunCrd(`versions: [${version('v1', 'a: {type: string}', part)}]`))}
-    ${stepPerLine(specs, dryRunCrd)}
+    ${stepPerLine(fieldSchemas, (schema) => dryRunCrd(`versions: [${crdVersion('v1', `a: {${schema}}`)}]`))}
+    ${stepPerLine(rootSchemas, (root) => dryRunCrd(`versions: [{${v1Fields}, subresources: {status: {}}, schema: {openAPIV3Schema: {${root}}}}]`))}
+    ${stepPerLine(versionParts, (part) => dryRunCrd(`versions: [${crdVersion('v1', 'a: {type: string}', part)}]`))}
+    ${stepPerLine(crdSpecs, dryRunCrd)}
     POST ${crdsPath} {metadata: {name: a}}
     POST ${crdsPath} {metadata: {name: a}, spec: {group: a, scope: a, names: {plural: A, kind: a_, shortNames: ['']}}}
     POST ${crdsPath} quiet {metadata: {name: as.$NS.k8s.io, annotations: {api-approved.kubernetes.io: unapproved}},
-      spec: {group: $NS.k8s.io, scope: Cluster, names: {plural: as, kind: A}, versions: [{${v1}, ${anySchema}}]}}
-    ${createCrd(version('v1', ''))}
+      spec: {group: $NS.k8s.io, scope: Cluster, names: {plural: as, kind: A}, versions: [{${v1Fields}, ${anySchema}}]}}
+    ${createCrd(crdVersion('v1', ''))}
     kubectl get crd as.$NS.k8s.io -o jsonpath={.status.conditions[?(@.status=="False")].message}
     MERGE ${crdPath} {spec: {group: a.io, scope: Cluster, names: {plural: as, kind: A}}}
     MERGE ${crdPath}?dryRun=All {spec: {conversion: {strategy: Webhook, webhook: {conversionReviewVersions: [v1],
@@ -167,13 +167,13 @@ export const crdScenarios: readonly Scenario[] = [
     MERGE ${crdPath}/status?dryRun=All {status: {storedVersions: [v9]}}
     MERGE ${crdPath}/status {status: {acceptedNames: {plural: A}}}`,
   ),
-  scripted(
+  scriptedScenario(
     'definitions-names',
     `
-    ${createCrd(version('v1', ''))}
+    ${createCrd(crdVersion('v1', ''))}
     MERGE ${crdPath} quiet {spec: {names: {shortNames: [own]}}}
     POST ${crdsPath} quiet {metadata: {name: others.$NS.io}, spec: {group: $NS.io, scope: Cluster,
-      names: {plural: others, kind: Other, shortNames: [aa, bb]}, versions: [{${v1}, ${anySchema}}]}}
+      names: {plural: others, kind: Other, shortNames: [aa, bb]}, versions: [{${v1Fields}, ${anySchema}}]}}
     settle
     MERGE ${crdPath} quiet {spec: {names: {shortNames: [aa, bb]}}}
     settle
@@ -185,11 +185,11 @@ export const crdScenarios: readonly Scenario[] = [
     settle
     GET ${crdPath}`,
   ),
-  scripted(
+  scriptedScenario(
     'definitions-values',
     `
     ${createCrd(
-      version(
+      crdVersion(
         'v1',
         `${formatFields}, size: {type: integer}, big: {type: number, minimum: 0.00002, maximum: 1000000},
         inner: {${embeddedResource}}, open: {type: object, additionalProperties: true},
@@ -199,18 +199,18 @@ export const crdScenarios: readonly Scenario[] = [
         'subresources: {scale: {specReplicasPath: .spec.size, statusReplicasPath: .status.size}}',
       ),
     )}
-    ${stepPerLine(formatValues.join('\n') + specValues, (value) => `POST ${things}?dryRun=All {spec: {${value}}, ${thing('a')}}`)}
-    POST ${things} {apiVersion: $NS.io/v1, kind: Other, metadata: {name: a}}
-    POST ${things} {apiVersion: $NS.io/v1, kind: Thing, metadata: {name: a, labels: {a: 1}}}
-    POST ${things} {${thing('a')}}
-    MERGE ${things}/a {kind: Other}
-    GET ${things}/a/scale
-    MERGE ${things}/a/scale {metadata: {labels: {a: b}}}
-    MERGE ${things}/a/scale {spec: {replicas: 0}}
-    GET ${things}?fieldSelector=a%3Db
-    GET ${things}/a/status
-    POST /apis/$NS.io/v1/things {${thing('b')}}
+    ${stepPerLine(formatValues.join('\n') + specValues, (value) => `POST ${thingsPath}?dryRun=All {spec: {${value}}, ${headerOfThing('a')}}`)}
+    POST ${thingsPath} {apiVersion: $NS.io/v1, kind: Other, metadata: {name: a}}
+    POST ${thingsPath} {apiVersion: $NS.io/v1, kind: Thing, metadata: {name: a, labels: {a: 1}}}
+    POST ${thingsPath} {${headerOfThing('a')}}
+    MERGE ${thingsPath}/a {kind: Other}
+    GET ${thingsPath}/a/scale
+    MERGE ${thingsPath}/a/scale {metadata: {labels: {a: b}}}
+    MERGE ${thingsPath}/a/scale {spec: {replicas: 0}}
+    GET ${thingsPath}?fieldSelector=a%3Db
+    GET ${thingsPath}/a/status
+    POST /apis/$NS.io/v1/things {${headerOfThing('b')}}
     DELETE /apis/$NS.io/v1/things
-    DELETE ${things}`,
+    DELETE ${thingsPath}`,
   ),
 ];

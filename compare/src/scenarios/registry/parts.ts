@@ -5,11 +5,11 @@ import { crdsPath, crdPrefix } from '../api/custom.js';
 
 export const crdPath = `${crdsPath}/things.$NS.io`;
 export const freeFormSchema = 'type: object, x-kubernetes-preserve-unknown-fields: true';
-export const thing = (name: string, version = 'v1') =>
+export const headerOfThing = (name: string, version = 'v1') =>
   `apiVersion: $NS.io/${version}, kind: Thing, metadata: {name: ${name}}`;
 
 /** Returns a CRD version whose spec has these properties. v1 is the storage version. */
-export const version = (name: string, properties: string, extraFields = '') =>
+export const crdVersion = (name: string, properties: string, extraFields = '') =>
   `{name: ${name}, served: true, storage: ${name === 'v1'}, schema: {openAPIV3Schema: {type: object, properties: ` +
   `{status: {${freeFormSchema}}, spec: {type: object, properties: {${properties}}}}}}, ${extraFields}}`;
 

@@ -2,9 +2,9 @@
 // results are compared. ../api/script.ts describes the step notation.
 
 import type { Scenario } from '../../contract.js';
-import { idleSpec, scripted } from '../api/script.js';
+import { idleSpec, scriptedScenario } from '../api/script.js';
 import { header } from '../usage/parts.js';
-import { registerWebhook, withWebhook } from '../usage/webhooks.js';
+import { registerWebhook, webhookScenario } from '../usage/webhooks.js';
 import { joinSteps } from './parts.js';
 
 const ownerReference = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
@@ -87,14 +87,14 @@ const containerPatches = [
 const patchContainer = (patch: string) => `STRATEGIC v1/podtemplates/a?dryRun=All {${podTemplateYaml(patch)}}`;
 
 export const verbScenarios: readonly Scenario[] = [
-  scripted('verbs-applied-again', joinSteps(['', ...['a', 'a', 'b', 'a', 'b&force=true', 'b'].map(applyAll)])),
-  scripted(
+  scriptedScenario('verbs-applied-again', joinSteps(['', ...['a', 'a', 'b', 'a', 'b&force=true', 'b'].map(applyAll)])),
+  scriptedScenario(
     'verbs-directives',
     `
     POST v1/podtemplates {metadata: {name: a}, ${podTemplateYaml('env: [{name: a}]')}}
     ${joinSteps(containerPatches.map(patchContainer))}`,
   ),
-  scripted(
+  scriptedScenario(
     'verbs-options',
     `
     ${joinSteps([...'abcdef'].map((name) => `POST v1/secrets quiet {metadata: {name: ${name}}}`))}
@@ -140,7 +140,7 @@ export const verbScenarios: readonly Scenario[] = [
     DELETE v1/pods/a?propagationPolicy=Orphan`,
   ),
   {
-    ...scripted(
+    ...scriptedScenario(
       'verbs-slips',
       `
       DELETE v1/secrets/a {dryRun: All}
@@ -149,7 +149,7 @@ export const verbScenarios: readonly Scenario[] = [
     divergence: 'client errors that kube-apiserver reports as server errors',
   },
   {
-    ...scripted(
+    ...scriptedScenario(
       'verbs-dry-deletion',
       `
       POST v1/secrets {metadata: {name: a}}
@@ -157,7 +157,7 @@ export const verbScenarios: readonly Scenario[] = [
     ),
     divergence: 'a deletion with a body, and `dryRun` only in its query',
   },
-  withWebhook(
+  webhookScenario(
     'verbs-after-admission',
     ({ object }) => {
       const patch = btoa(JSON.stringify([mutations[object?.metadata.labels?.patch ?? ''] ?? []].flat()));
@@ -174,7 +174,7 @@ export const verbScenarios: readonly Scenario[] = [
       ]),
     )}`,
   ),
-  withWebhook(
+  webhookScenario(
     'verbs-reviewed-generation',
     ({ object }) => ({ allowed: true, warnings: [`generation ${object?.metadata.generation}`] }),
     `

@@ -2,7 +2,7 @@
 // Kubernetes and kubelab.
 
 import { deepEqual, type FieldType, isObject, versionHasField, objectType } from '@kubelab/api';
-import type { Subject } from '@kubelab/e2e/samples';
+import type { ParsedSample } from '@kubelab/e2e/samples';
 import { edgeCaseValues, pickOtherValue, undecodableValues } from './values.js';
 
 /** The change of one field. */
@@ -14,7 +14,7 @@ export interface Change {
    * A plausible value is probably valid, an odd value is an edge case of the right type, and an undecodable
    * value cannot be parsed. Spec updates skip odd values, because create requests run the same checks.
    */
-  readonly sort: 'plausible' | 'odd' | 'undecodable';
+  readonly category: 'plausible' | 'odd' | 'undecodable';
 }
 
 interface FieldNode {
@@ -47,7 +47,7 @@ function* walkFields({ path, type, value, key }: FieldNode): Generator<FieldNode
   }
 }
 
-function allFields({ kind, object }: Subject): FieldNode[] {
+function allFields({ kind, object }: ParsedSample): FieldNode[] {
   return [
     ...walkFields({ path: [], type: { is: 'object', name: kind.schema }, value: object, key: '' }),
   ];
@@ -64,11 +64,11 @@ const newerFieldsPattern =
   /\.(Container\.restartPolicy(Rules)?|hostnameOverride|tolerance|serviceAccountTokenInSecrets|\w+SetStrategy\.maxUnavailable)$/;
 
 function shouldChange(
-  { sample: { onlyPaths, skip = [], fixedPaths = [] } }: Subject,
+  { sample: { onlyPaths, skippedPaths = [], fixedPaths = [] } }: ParsedSample,
   { path, key }: FieldNode,
 ): boolean {
   const dottedPath = path.join('.');
-  if (newerFieldsPattern.test(key) || fixedPaths.includes(dottedPath) || skip.some((prefix) => dottedPath.startsWith(`${prefix}.`)))
+  if (newerFieldsPattern.test(key) || fixedPaths.includes(dottedPath) || skippedPaths.some((prefix) => dottedPath.startsWith(`${prefix}.`)))
     return false;
   if (onlyPaths !== undefined) return onlyPaths.some((prefix) => `${dottedPath}.`.startsWith(`${prefix}.`));
   return (
@@ -82,7 +82,7 @@ function shouldChange(
  * tries other enum values, and combinations of mutually exclusive fields. To keep the number of requests low,
  * a subject's absent fields are set only in the first object of each type.
  */
-export function generateChanges(subjects: readonly Subject[]): Change[][] {
+export function generateChanges(subjects: readonly ParsedSample[]): Change[][] {
   const presentFields = subjects.flatMap(allFields).filter(({ value }) => value !== undefined);
   const seenKeys = new Set<string>();
   return subjects.map((subject) => {
@@ -96,7 +96,7 @@ export function generateChanges(subjects: readonly Subject[]): Change[][] {
       return generateFieldChanges(node, valuesElsewhere, isFirstOccurrence);
     });
     const explicitChanges = Object.entries(subject.sample.extraValues ?? {}).flatMap(([path, values]) =>
-      values.map((value): Change => ({ path: path.split('.'), value, sort: 'plausible' })),
+      values.map((value): Change => ({ path: path.split('.'), value, category: 'plausible' })),
     );
     return [...changes, ...explicitChanges];
   });
@@ -119,10 +119,10 @@ function generateFieldChanges(
       ? edgeCaseValues(type, currentValue)
       : [];
   const allChanges = [
-    ...plausibleValues.map((value): Change => ({ path, value, sort: 'plausible' })),
-    ...oddValues.map((value): Change => ({ path, value, sort: 'odd' })),
+    ...plausibleValues.map((value): Change => ({ path, value, category: 'plausible' })),
+    ...oddValues.map((value): Change => ({ path, value, category: 'odd' })),
     ...(isFirstOccurrence ? undecodableValues(type) : []).map(
-      (value): Change => ({ path, value, sort: 'undecodable' }),
+      (value): Change => ({ path, value, category: 'undecodable' }),
     ),
   ];
   return allChanges.filter(

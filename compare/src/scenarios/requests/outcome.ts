@@ -10,36 +10,36 @@ const allocatedPaths = /\.(clusterIP|clusterIPs\.\d|nodePort|healthCheckNodePort
 
 export interface OutcomeContext {
   /** The object that was sent, as JSON. IPs and ports that occur in the request are not masked. */
-  readonly sent: string;
+  readonly requestJson: string;
   /** The fields of the response to the unchanged sample. */
-  readonly usual: ReadonlyMap<string, unknown>;
+  readonly baseline: ReadonlyMap<string, unknown>;
   /** Matches the field paths to record. Controllers change the other fields of stored objects at any time. */
   readonly recordedPaths: RegExp;
   /** Whether the order of the error's causes is ignored. */
-  readonly unordered: boolean;
+  readonly ignoresCauseOrder: boolean;
 }
 
 /** Reduces a response to its error, or to the fields that differ from the baseline. */
 export function summarizeResponse({ code, warnings, body }: ApiResult, context: OutcomeContext): unknown {
   const codeAndWarnings = { code, ...(warnings.length > 0 ? { warnings: warnings.map(maskRandom) } : {}) };
   if (code >= 300) return { ...codeAndWarnings, ...summarizeError(body, context) };
-  const fields = flattenFields(body, context.sent);
-  const changedFields = [...new Set([...fields.keys(), ...context.usual.keys()])]
-    .filter((path) => context.recordedPaths.test(path) && !deepEqual(fields.get(path), context.usual.get(path)))
+  const fields = flattenFields(body, context.requestJson);
+  const changedFields = [...new Set([...fields.keys(), ...context.baseline.keys()])]
+    .filter((path) => context.recordedPaths.test(path) && !deepEqual(fields.get(path), context.baseline.get(path)))
     .sort()
     .map((path) => [path, fields.has(path) ? fields.get(path) : 'ABSENT']);
   return { ...codeAndWarnings, changed: Object.fromEntries(changedFields) };
 }
 
 /** Returns the scalars and the empty lists and maps of an object, by their paths. */
-export function flattenFields(object: unknown, sent: string): Map<string, unknown> {
+export function flattenFields(object: unknown, requestJson: string): Map<string, unknown> {
   const fields = new Map<string, unknown>();
   const visit = (value: unknown, path: string) => {
     if (ignoredPaths.test(path)) return;
     const entries = typeof value === 'object' && value !== null ? Object.entries(value) : [];
     for (const [name, item] of entries) visit(item, `${path}.${name}`);
     if (entries.length > 0) return;
-    if (allocatedPaths.test(path) && !sent.includes(String(value))) fields.set(path, 'ALLOCATED');
+    if (allocatedPaths.test(path) && !requestJson.includes(String(value))) fields.set(path, 'ALLOCATED');
     else fields.set(path, typeof value === 'string' ? maskRandom(value) : value);
   };
   visit(object, '');
@@ -59,7 +59,7 @@ function maskRandom(text: string): string {
     .replace(/a{300}/g, 'LONG');
 }
 
-function summarizeError(status: unknown, { unordered }: OutcomeContext): object {
+function summarizeError(status: unknown, { ignoresCauseOrder }: OutcomeContext): object {
   if (!isObject(status)) return { body: status };
   const { reason, message, details } = status;
   const causes = isObject(details) && Array.isArray(details.causes) ? details.causes.filter(isObject) : [];
@@ -74,7 +74,7 @@ function summarizeError(status: unknown, { unordered }: OutcomeContext): object 
       String(message).replace(causeTexts.length > 1 ? `[${causeTexts.join(', ')}]` : causeTexts.join(), 'CAUSES'),
     ),
     // Kubernetes runs some checks twice. Remove the duplicate causes, as its error message and kubectl do.
-    causes: [...new Set(unordered ? maskedCauses.sort() : maskedCauses)],
+    causes: [...new Set(ignoresCauseOrder ? maskedCauses.sort() : maskedCauses)],
   };
 }
 

@@ -1,5 +1,5 @@
 import { isObject, jsonPatch, objectPath } from '@kubelab/api';
-import { type Sample, type Subject, subjectOf } from '@kubelab/e2e/samples';
+import { type Sample, type ParsedSample, parseSample } from '@kubelab/e2e/samples';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Request, Session } from '../../contract.js';
 import { type Change, generateChanges } from './changes.js';
@@ -10,7 +10,7 @@ interface Verb {
   readonly name: string;
   readonly recordedPaths: RegExp;
   /** Whether the change is sent with this verb. */
-  takes(change: Change): boolean;
+  appliesTo(change: Change): boolean;
   buildRequest(operations: readonly object[]): Request;
 }
 
@@ -19,32 +19,32 @@ interface Verb {
  * update or status update. The session records the responses for comparison.
  */
 export async function sendChanges(session: Session, samples: readonly Sample[], stride = 1): Promise<void> {
-  const subjects = samples.map((sample, subjectIndex) => subjectOf(sample, session.namespace, subjectIndex));
+  const subjects = samples.map((sample, subjectIndex) => parseSample(sample, session.namespace, subjectIndex));
   const changesBySubject = generateChanges(subjects);
   for (const [subjectIndex, subject] of subjects.entries()) {
     const changes = (changesBySubject[subjectIndex] ?? []).filter((_, index) => index % stride === 0);
     const { kind, object, sample } = subject;
     const collectionPath = objectPath(kind, session.namespace);
     const path = objectPath(kind, session.namespace, object.metadata.name);
-    await send(session, subject, changes, makeCreateVerb(subject, collectionPath));
+    await sendWithVerb(session, subject, changes, makeCreateVerb(subject, collectionPath));
     if (sample.createOnly === true) continue;
     await session.request({ method: 'POST', path: collectionPath, body: object, select: ({ code }) => code });
     // Waits for the controller to write the status, because some validation rules depend on the stored
     // status.
     if (kind.group === 'apps' && kind.hasStatus) await session.settle();
-    await send(session, subject, changes, update(path));
-    if (object.status !== undefined) await send(session, subject, changes, statusUpdate(subject, path));
+    await sendWithVerb(session, subject, changes, makeUpdateVerb(path));
+    if (object.status !== undefined) await sendWithVerb(session, subject, changes, makeStatusVerb(subject, path));
     await session.request({ method: 'DELETE', path, select: ({ code }) => code });
   }
 }
 
 const isStatusChange = ({ path }: Change) => path[0] === 'status';
 
-function makeCreateVerb({ object }: Subject, path: string): Verb {
+function makeCreateVerb({ object }: ParsedSample, path: string): Verb {
   return {
     name: 'create',
     recordedPaths: /./,
-    takes: (change) => !isStatusChange(change) || change.sort === 'undecodable',
+    appliesTo: (change) => !isStatusChange(change) || change.category === 'undecodable',
     buildRequest: (operations) => ({
       method: 'POST',
       path: `${path}?dryRun=All`,
@@ -58,47 +58,47 @@ function buildDryRunPatch(path: string, body: readonly object[]): Request {
   return { method: 'PATCH', path: `${path}?dryRun=All`, headers, body };
 }
 
-function update(path: string): Verb {
+function makeUpdateVerb(path: string): Verb {
   return {
     name: 'update',
     recordedPaths: /^(?!\.status|\.metadata\.(finalizers|annotations))/,
-    takes: (change) => !isStatusChange(change) && change.sort === 'plausible',
+    appliesTo: (change) => !isStatusChange(change) && change.category === 'plausible',
     buildRequest: (operations) => buildDryRunPatch(path, operations),
   };
 }
 
-function statusUpdate({ object }: Subject, path: string): Verb {
+function makeStatusVerb({ object }: ParsedSample, path: string): Verb {
   return {
     name: 'status',
     recordedPaths: /^\.status/,
-    takes: (change) => isStatusChange(change) && change.sort !== 'undecodable',
+    appliesTo: (change) => isStatusChange(change) && change.category !== 'undecodable',
     buildRequest: (operations) =>
       buildDryRunPatch(`${path}/status`, [{ op: 'add', path: '/status', value: object.status }, ...operations]),
   };
 }
 
-async function send(session: Session, subject: Subject, changes: readonly Change[], verb: Verb) {
+async function sendWithVerb(session: Session, subject: ParsedSample, changes: readonly Change[], verb: Verb) {
   const { object, sample } = subject;
   const title = `${verb.name} ${object.kind} ${object.metadata.name}`;
   const objectJson = JSON.stringify(object);
   const context = {
-    sent: objectJson,
-    usual: new Map(),
+    requestJson: objectJson,
+    baseline: new Map(),
     recordedPaths: verb.recordedPaths,
-    unordered: sample.unordered === true,
+    ignoresCauseOrder: sample.sortCauses === true,
   };
   const baselineResponse = await session.request({
     ...verb.buildRequest([]),
     label: title,
     select: (response) => summarizeResponse(response, context),
   });
-  const usual = flattenFields(baselineResponse.body, objectJson);
-  for (const change of changes.filter(verb.takes)) {
+  const baseline = flattenFields(baselineResponse.body, objectJson);
+  for (const change of changes.filter(verb.appliesTo)) {
     const value = JSON.stringify(change.value) ?? 'missing';
     await session.request({
       ...verb.buildRequest([toPatchOperation(change, object)]),
       label: `${title} ${change.path.join('.')} = ${value.replace(/a{300}/g, 'LONG').slice(0, 200)}`,
-      select: (response) => summarizeResponse(response, { ...context, usual, sent: objectJson + value }),
+      select: (response) => summarizeResponse(response, { ...context, baseline, requestJson: objectJson + value }),
     });
   }
 }

@@ -3,16 +3,16 @@ import type { Scenario, Session } from '../../contract.js';
 import { summarizeResponse } from './outcome.js';
 
 /** Sends strategic merge patches as dry runs, and records the part of each result that `recordedPaths` matches. */
-async function tryPatches(session: Session, target: string, recordedPaths: RegExp, patches: readonly object[]) {
+async function dryRunPatches(session: Session, target: string, recordedPaths: RegExp, patches: readonly object[]) {
   for (const body of patches) {
-    const sent = JSON.stringify(body);
+    const requestJson = JSON.stringify(body);
     await session.request({
-      label: `${target} = ${sent}`,
+      label: `${target} = ${requestJson}`,
       method: 'PATCH',
       path: `/api/v1/namespaces/${session.namespace}/${target}?dryRun=All`,
       headers: { 'content-type': 'application/strategic-merge-patch+json' },
       body,
-      select: (response) => summarizeResponse(response, { sent, usual: new Map(), recordedPaths, unordered: false }),
+      select: (response) => summarizeResponse(response, { requestJson, baseline: new Map(), recordedPaths, ignoresCauseOrder: false }),
     });
   }
 }
@@ -54,13 +54,13 @@ export const podChangesScenario: Scenario = {
       podYaml('b', 'restartPolicy: Never, containers: [{name: c, image: i}]'),
     );
     for (const [name, listField] of Object.entries({ c: 'containers', i: 'initContainers', s: 'initContainers' }))
-      await tryPatches(
+      await dryRunPatches(
         session,
         'pods/a/resize',
         /resources|generation/,
         resizePatches.map((change) => ({ spec: { [listField]: [{ name, resources: change }] } })),
       );
-    await tryPatches(session, 'pods/b/resize', /resources|image$/, [
+    await dryRunPatches(session, 'pods/b/resize', /resources|image$/, [
       { spec: { containers: [{ name: 'c', resources: resizePatches[0] }] } },
       { spec: { containers: [{ name: 'c', image: 'j' }] } },
     ]);
@@ -68,7 +68,7 @@ export const podChangesScenario: Scenario = {
       spec: { ephemeralContainers: [{ name: 'f', image: 'i', ...fields }] },
     });
     await session.patch('pods/b/ephemeralcontainers', ephemeralContainerPatch({ name: 'e' }));
-    await tryPatches(
+    await dryRunPatches(
       session,
       'pods/b/ephemeralcontainers',
       /ephemeral|generation/,
@@ -77,7 +77,7 @@ export const podChangesScenario: Scenario = {
     const statusPatch = (state: object) => ({ status: { containerStatuses: [{ name: 'c', state }] } });
     for (const name of ['a', 'b']) {
       await session.patch(`pods/${name}/status`, statusPatch({ terminated: { exitCode: 1 } }));
-      await tryPatches(session, `pods/${name}/status`, /^\.status/, [statusPatch({ running: {} })]);
+      await dryRunPatches(session, `pods/${name}/status`, /^\.status/, [statusPatch({ running: {} })]);
     }
   },
 };

@@ -2,10 +2,10 @@
 // results are compared.
 
 import type { Scenario } from '../../contract.js';
-import { hostLabel, inZone, makeManifest, makePod, withLabel, zoneLabel } from '../cluster/objects.js';
-import { createAndSettle, deleteAndWait, schedule, untilEvent, untilGone, untilRunning } from '../cluster/steps.js';
+import { hostLabel, inZone, makeManifest, makePod, selectorIn, zoneLabel } from '../cluster/objects.js';
+import { createAndSettle, deleteAndWait, schedulePods, untilEvent, untilGone, untilRunning } from '../cluster/steps.js';
 
-const version = 'resource.k8s.io/v1';
+const apiVersion = 'resource.k8s.io/v1';
 const driver = 'gpu.example.com';
 const celSelector = (expression: string) => ({ selectors: [{ cel: { expression } }] });
 const deviceRequest = (name: string, fields: object = {}) => ({
@@ -14,24 +14,24 @@ const deviceRequest = (name: string, fields: object = {}) => ({
 });
 const oneDevice = { requests: [deviceRequest('gpu')] };
 const makeClaim = (name: string, devices: object = oneDevice) =>
-  makeManifest(version, 'ResourceClaim', name, { spec: { devices } });
+  makeManifest(apiVersion, 'ResourceClaim', name, { spec: { devices } });
 const podWithClaim = (name: string, resourceClaimName = name, spec: object = {}) =>
   makePod(name, { resourceClaims: [{ name: 'gpu', resourceClaimName }], ...spec });
 const opaque = { driver, parameters: { sharing: 'none' } };
-const deviceClass = makeManifest(version, 'DeviceClass', 'gpu', {
+const deviceClass = makeManifest(apiVersion, 'DeviceClass', 'gpu', {
   spec: { ...celSelector(`device.driver == "${driver}"`), config: [{ opaque }] },
 });
 const ignoreFailedScheduling = { nondeterministic: ['Event:FailedScheduling'] };
 
 /** Returns a ResourceSlice of GPUs. Device N has N + 1 GiB of memory, and its `bus` attribute is N % 2. */
-function slice(name: string, count: number, nodeSelection: object = { nodeName: name }) {
+function makeResourceSlice(name: string, count: number, nodeSelection: object = { nodeName: name }) {
   const devices = Array.from({ length: count }, (_, index) => ({
     name: `gpu-${index}`,
     attributes: { bus: { int: index % 2 }, firmware: { version: `1.${index}.0` } },
     capacity: { memory: { value: `${index + 1}Gi` } },
   }));
   const pool = { name, generation: 1, resourceSliceCount: 1 };
-  return makeManifest(version, 'ResourceSlice', name, { spec: { driver, pool, devices, ...nodeSelection } });
+  return makeManifest(apiVersion, 'ResourceSlice', name, { spec: { driver, pool, devices, ...nodeSelection } });
 }
 
 export const deviceScenarios: readonly Scenario[] = [
@@ -47,7 +47,7 @@ export const deviceScenarios: readonly Scenario[] = [
       await session.snapshot('no class');
       await session.create(deviceClass);
       await session.snapshot('no device');
-      await session.create(slice('a', 1));
+      await session.create(makeResourceSlice('a', 1));
       await untilRunning(session, 'web');
       await session.snapshot('allocated');
       await session.kubectl('get resourceclaims');
@@ -59,8 +59,8 @@ export const deviceScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name);
-      await createAndSettle(session, deviceClass, slice('b', 1), makeClaim('shared'), makeClaim('next'));
-      await schedule(
+      await createAndSettle(session, deviceClass, makeResourceSlice('b', 1), makeClaim('shared'), makeClaim('next'));
+      await schedulePods(
         session,
         podWithClaim('first', 'shared'),
         podWithClaim('second', 'shared'),
@@ -86,14 +86,14 @@ export const deviceScenarios: readonly Scenario[] = [
       await createAndSettle(
         session,
         deviceClass,
-        slice('rack', 1, { nodeSelector: { nodeSelectorTerms: [withLabel(zoneLabel, 'a')] } }),
+        makeResourceSlice('rack', 1, { nodeSelector: { nodeSelectorTerms: [selectorIn(zoneLabel, 'a')] } }),
       );
       await session.create(
         makePod('web', { resourceClaims: [{ name: 'gpu', resourceClaimTemplateName: 'gpu' }] }),
       );
       await untilEvent(session, 'FailedResourceClaimCreation');
       await session.create(
-        makeManifest(version, 'ResourceClaimTemplate', 'gpu', {
+        makeManifest(apiVersion, 'ResourceClaimTemplate', 'gpu', {
           spec: { metadata: { labels: { app: 'web' } }, spec: { devices: oneDevice } },
         }),
       );
@@ -141,8 +141,8 @@ export const deviceScenarios: readonly Scenario[] = [
       await session.patch(`namespaces/${session.namespace}`, {
         metadata: { labels: { 'resource.kubernetes.io/admin-access': 'true' } },
       });
-      await createAndSettle(session, deviceClass, slice('network', 8, { allNodes: true }), ...claims);
-      await schedule(session, ...claims.map(({ metadata }) => podWithClaim(metadata.name)));
+      await createAndSettle(session, deviceClass, makeResourceSlice('network', 8, { allNodes: true }), ...claims);
+      await schedulePods(session, ...claims.map(({ metadata }) => podWithClaim(metadata.name)));
       await session.snapshot('decided', ignoreFailedScheduling);
     },
   },
@@ -153,7 +153,7 @@ export const deviceTaintScenario: Scenario = {
   covers: ['DynamicResources', 'device-taint-eviction'],
   exclusive: true,
   async run(session) {
-    const taint = (effect: string) => {
+    const taintDevices = (effect: string) => {
       const devices = ['gpu-0', 'gpu-1'].map((name) => ({ name, taints: [{ key: 'hot', effect }] }));
       return session.patch('resourceslices/a', { spec: { devices } });
     };
@@ -163,13 +163,13 @@ export const deviceTaintScenario: Scenario = {
     const disruptionPath = '.status.conditions[?(@.type=="DisruptionTarget")]';
     const columns = `A:.metadata.name,B:.spec.nodeName,C:${disruptionPath}.reason,D:${disruptionPath}.message`;
     await session.kubelet.addNode('a');
-    await createAndSettle(session, deviceClass, slice('a', 2), makeClaim('plain'));
-    await taint('NoSchedule');
+    await createAndSettle(session, deviceClass, makeResourceSlice('a', 2), makeClaim('plain'));
+    await taintDevices('NoSchedule');
     await createAndSettle(session, makeClaim('tolerant', { requests: [deviceRequest('gpu', { tolerations })] }));
-    await schedule(session, podWithClaim('plain'), podWithClaim('tolerant'));
+    await schedulePods(session, podWithClaim('plain'), podWithClaim('tolerant'));
     await session.kubelet.holdTermination(true);
     for (const effect of ['NoSchedule', 'NoExecute']) {
-      await taint(effect);
+      await taintDevices(effect);
       await session.settle();
       await session.kubectl(`get pods -o custom-columns=${columns}`);
     }

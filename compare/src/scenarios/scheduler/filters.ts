@@ -10,10 +10,10 @@ import {
   makePod,
   withRequests,
   withCapacity,
-  withLabel,
+  selectorIn,
   zoneLabel,
 } from '../cluster/objects.js';
-import { createAndSettle, deleteAndWait, schedule, untilRunning } from '../cluster/steps.js';
+import { createAndSettle, deleteAndWait, schedulePods, untilRunning } from '../cluster/steps.js';
 
 const requiredNodeAffinity = (...nodeSelectorTerms: object[]) => ({
   affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } },
@@ -42,7 +42,7 @@ export const filterScenarios: readonly Scenario[] = [
     name: 'default-binder',
     covers: ['DefaultBinder', 'NodeName'],
     async run(session) {
-      await schedule(session, makePod('web'), makePod('placed', { nodeName: 'node-0' }));
+      await schedulePods(session, makePod('web'), makePod('placed', { nodeName: 'node-0' }));
       await session.create(makePod('foreign', { schedulerName: 'other' }));
       await session.snapshot('bound');
       await session.kubectl('describe pod web');
@@ -69,7 +69,7 @@ export const filterScenarios: readonly Scenario[] = [
     covers: [],
     exclusive: true,
     async run(session) {
-      await schedule(session, makePod('web'));
+      await schedulePods(session, makePod('web'));
       await session.snapshot('waits');
       await session.kubelet.addNode('a');
       await untilRunning(session, 'web');
@@ -84,7 +84,7 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('a');
       await session.kubectl('cordon a');
       await session.settle();
-      await schedule(session, makePod('tolerant', { tolerations: [{ operator: 'Exists' }] }), makePod('web'));
+      await schedulePods(session, makePod('tolerant', { tolerations: [{ operator: 'Exists' }] }), makePod('web'));
       await session.snapshot('cordoned');
       await session.kubectl('uncordon a');
       await untilRunning(session, 'web');
@@ -101,7 +101,7 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubectl('taint node b gpu:NoSchedule');
       await session.settle();
       const podOfTeam = (value: string) => makePod(value, { tolerations: [{ key: 'team', value }] });
-      await schedule(session, podOfTeam('red'), podOfTeam('blue'), makePod('plain'));
+      await schedulePods(session, podOfTeam('red'), podOfTeam('blue'), makePod('plain'));
       await session.snapshot('tainted');
       await session.patch(
         'pods/plain',
@@ -121,13 +121,13 @@ export const filterScenarios: readonly Scenario[] = [
     async run(session) {
       await session.kubelet.addNode('a', { metadata: { labels: { cores: '4' } } });
       await session.kubelet.addNode('b', { metadata: { labels: { cores: '16' } } });
-      await schedule(
+      await schedulePods(
         session,
         makePod(
           'greater',
           requiredNodeAffinity({ matchExpressions: [{ key: 'cores', operator: 'Gt', values: ['8'] }] }),
         ),
-        makePod('either', requiredNodeAffinity(withLabel('cores', '1'), withLabel('cores', '4'))),
+        makePod('either', requiredNodeAffinity(selectorIn('cores', '1'), selectorIn('cores', '4'))),
         makePod('empty-term', requiredNodeAffinity({})),
         makePod('by-name', requiredNodeAffinity(nodeNameTerm('a'))),
         makePod('unknown-name', requiredNodeAffinity(nodeNameTerm('c'))),
@@ -149,7 +149,7 @@ export const filterScenarios: readonly Scenario[] = [
       await session.kubelet.addNode('a');
       const podWithHostPort = (name: string, port: object) =>
         makePod(name, withContainer({ ports: [{ containerPort: 80, hostPort: 8080, ...port }] }));
-      await schedule(
+      await schedulePods(
         session,
         podWithHostPort('first', { hostIP: '10.0.0.1' }),
         podWithHostPort('second', { hostIP: '10.0.0.2' }),
@@ -175,7 +175,7 @@ export const filterScenarios: readonly Scenario[] = [
       );
       const gpuSpec = withContainer({ resources: { limits: { 'example.com/gpu': '1' } } });
       const initContainer = { name: 'init', image: 'web', resources: { requests: { cpu: '1500m' } } };
-      await schedule(
+      await schedulePods(
         session,
         makePod('huge', withRequests({ cpu: '3', memory: '3Gi', 'ephemeral-storage': '1Pi' })),
         makePod('whole', { resources: { requests: { memory: '3Gi' } } }),
@@ -200,13 +200,13 @@ export const filterScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await session.kubelet.addNode('a', withCapacity({ cpu: '4' }));
-      const small = ['p', 'q', 'r', 't'];
-      await schedule(
+      const smallPodNames = ['p', 'q', 'r', 't'];
+      await schedulePods(
         session,
-        ...small.map((name) => makePod(name, withRequests({ cpu: '1' }))),
+        ...smallPodNames.map((name) => makePod(name, withRequests({ cpu: '1' }))),
         makePod('large', withRequests({ cpu: '4' })),
       );
-      for (const name of small) {
+      for (const name of smallPodNames) {
         await session.snapshot(`with ${name}`);
         await session.delete(`pods/${name}`, { gracePeriodSeconds: 0 });
       }
@@ -220,7 +220,7 @@ export const filterScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
-      await schedule(
+      await schedulePods(
         session,
         makePod('near', interPodRule('podAffinity', 'db')),
         makePod(appMetadata('no-key', 'own'), interPodRule('podAffinity', 'own', 'rack')),
@@ -244,7 +244,7 @@ export const filterScenarios: readonly Scenario[] = [
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
       const antiAffinity = interPodRule('podAntiAffinity', 'web');
-      await schedule(
+      await schedulePods(
         session,
         makePod(appMetadata('first'), { ...antiAffinity, nodeName: 'a' }),
         makePod(appMetadata('second'), antiAffinity),
@@ -266,7 +266,7 @@ export const filterScenarios: readonly Scenario[] = [
     async run(session) {
       for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
       await session.kubelet.addNode('c');
-      await schedule(
+      await schedulePods(
         session,
         makePod(appMetadata('first'), { nodeName: 'a' }),
         makePod(appMetadata('second'), topologySpread({ matchLabelKeys: ['version'] })),
@@ -278,7 +278,7 @@ export const filterScenarios: readonly Scenario[] = [
       await session.patch('nodes/c', inZone('c'));
       await untilRunning(session, 'third');
       const zoneASelector = { nodeSelector: { [zoneLabel]: 'a' } };
-      await schedule(
+      await schedulePods(
         session,
         makePod(appMetadata('fourth'), { ...zoneASelector, ...topologySpread() }),
         makePod(appMetadata('fifth'), { ...zoneASelector, ...topologySpread() }),
@@ -297,7 +297,7 @@ export const filterScenarios: readonly Scenario[] = [
         session,
         makeManifest('scheduling.k8s.io/v1', 'PriorityClass', 'polite', { value: 10, preemptionPolicy: 'Never' }),
       );
-      await schedule(session, makePod('holder'), makePod('low'), makePod('high', { priorityClassName: 'polite' }));
+      await schedulePods(session, makePod('holder'), makePod('low'), makePod('high', { priorityClassName: 'polite' }));
       await session.snapshot('both wait');
       const backoffEndsAtMs = Date.now() + 2_000;
       await session.until('both backoffs have ended', async () => Date.now() > backoffEndsAtMs);

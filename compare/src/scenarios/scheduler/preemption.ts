@@ -2,7 +2,7 @@
 
 import type { Scenario, Session } from '../../contract.js';
 import { appMetadata, makeManifest, makePod, withRequests, withCapacity } from '../cluster/objects.js';
-import { createAndSettle, schedule, untilRunning } from '../cluster/steps.js';
+import { createAndSettle, schedulePods, untilRunning } from '../cluster/steps.js';
 
 const makePriorityPod = (name: string, priorityClassName: string, cpu: number, nodeName?: string) =>
   makePod(appMetadata(name, name), { priorityClassName, nodeName, ...withRequests({ cpu }) });
@@ -28,7 +28,7 @@ export const preemptionScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await setUp(session, 'a');
-      await schedule(
+      await schedulePods(
         session,
         makePriorityPod('victim', 'low', 2),
         makePriorityPod('spared', 'middle', 1),
@@ -37,7 +37,7 @@ export const preemptionScenarios: readonly Scenario[] = [
       );
       await session.snapshot('nominated');
       await session.kubectl('get pods -o wide');
-      await schedule(session, makePriorityPod('late', 'low', 1));
+      await schedulePods(session, makePriorityPod('late', 'low', 1));
       await session.delete('pods/tiny', { gracePeriodSeconds: 0 });
       await session.snapshot('the place is kept');
       await completePreemption(session, 'urgent');
@@ -49,7 +49,7 @@ export const preemptionScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await setUp(session, 'a', 'b', 'c');
-      await schedule(
+      await schedulePods(
         session,
         makePriorityPod('guarded', 'low', 4, 'a'),
         makePriorityPod('important', 'middle', 4, 'b'),
@@ -62,7 +62,7 @@ export const preemptionScenarios: readonly Scenario[] = [
           spec: { minAvailable: 1, selector: { matchLabels: { app: 'guarded' } } },
         }),
       );
-      await schedule(session, makePriorityPod('urgent', 'high', 4));
+      await schedulePods(session, makePriorityPod('urgent', 'high', 4));
       await session.snapshot('nominated');
       await completePreemption(session, 'urgent');
     },
@@ -73,7 +73,7 @@ export const preemptionScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await setUp(session, 'a', 'b');
-      await schedule(
+      await schedulePods(
         session,
         makePriorityPod('large', 'high', 3, 'a'),
         makePriorityPod('small', 'low', 1, 'a'),
@@ -90,9 +90,9 @@ export const preemptionScenarios: readonly Scenario[] = [
     exclusive: true,
     async run(session) {
       await setUp(session, 'a');
-      await schedule(session, makePriorityPod('victim', 'low', 4), makePriorityPod('first', 'middle', 4));
+      await schedulePods(session, makePriorityPod('victim', 'low', 4), makePriorityPod('first', 'middle', 4));
       await session.settle();
-      await schedule(session, makePriorityPod('second', 'high', 4));
+      await schedulePods(session, makePriorityPod('second', 'high', 4));
       await session.snapshot('the nomination has moved');
       await completePreemption(session, 'second');
     },

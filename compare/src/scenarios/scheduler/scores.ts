@@ -11,10 +11,10 @@ import {
   withRequests,
   makeService,
   withCapacity,
-  withLabel,
+  selectorIn,
   zoneLabel,
 } from '../cluster/objects.js';
-import { createAndSettle, schedule } from '../cluster/steps.js';
+import { createAndSettle, schedulePods } from '../cluster/steps.js';
 
 const preferredAffinity = (affinityKind: string, ...terms: object[]) => ({
   affinity: { [affinityKind]: { preferredDuringSchedulingIgnoredDuringExecution: terms } },
@@ -40,7 +40,7 @@ export const scoreScenarios: readonly Scenario[] = [
         [1, 2],
         [2, 1],
       ];
-      await schedule(
+      await schedulePods(
         session,
         ...cpuAndMemoryRequests.map(([cpu, gibibytes], index) =>
           makePod(`web-${index}`, withRequests({ cpu, memory: `${gibibytes}Gi` })),
@@ -60,18 +60,18 @@ export const scoreScenarios: readonly Scenario[] = [
       });
       await session.kubectl('taint node a busy:PreferNoSchedule');
       await session.settle();
-      const zones = preferredAffinity(
+      const zonePreferences = preferredAffinity(
         'nodeAffinity',
-        { weight: 80, preference: withLabel(zoneLabel, 'a') },
-        { weight: 20, preference: withLabel(zoneLabel, 'b') },
+        { weight: 80, preference: selectorIn(zoneLabel, 'a') },
+        { weight: 20, preference: selectorIn(zoneLabel, 'b') },
       );
       const largeImage = withContainer({ image: 'large' });
-      await schedule(
+      await schedulePods(
         session,
-        makePod('avoids', zones),
-        makePod('tolerates', { ...zones, tolerations: [{ key: 'busy', operator: 'Exists' }] }),
+        makePod('avoids', zonePreferences),
+        makePod('tolerates', { ...zonePreferences, tolerations: [{ key: 'busy', operator: 'Exists' }] }),
         makePod('image', largeImage),
-        makePod('image-and-zones', { ...largeImage, ...zones }),
+        makePod('image-and-zones', { ...largeImage, ...zonePreferences }),
       );
       await session.snapshot('placed');
     },
@@ -91,7 +91,7 @@ export const scoreScenarios: readonly Scenario[] = [
         labelSelector,
       };
       await createAndSettle(session, makeService('cache', { selector: { app: 'cache' } }));
-      await schedule(
+      await schedulePods(
         session,
         makePod(appMetadata('web')),
         makePod('near', preferredAffinity('podAffinity', term)),

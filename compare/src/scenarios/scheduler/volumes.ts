@@ -10,16 +10,16 @@ import {
   makePod,
   storageFactories,
   storageRequest,
-  withLabel,
+  selectorIn,
   zoneLabel,
 } from '../cluster/objects.js';
-import { createBoundPvcs, createAndSettle, deleteAndWait, schedule, untilRunning } from '../cluster/steps.js';
+import { createBoundPvcs, createAndSettle, deleteAndWait, schedulePods, untilRunning } from '../cluster/steps.js';
 
-const { driver, storageClass, makePvc, volume } = storageFactories('fast');
+const { driver, makeStorageClass, makePvc, makePv } = storageFactories('fast');
 const delayedBinding = { volumeBindingMode: 'WaitForFirstConsumer' };
-const selectedNode = 'volume.kubernetes.io/selected-node';
+const selectedNodeAnnotation = 'volume.kubernetes.io/selected-node';
 const zoneAffinity = (zone: string) => ({
-  nodeAffinity: { required: { nodeSelectorTerms: [withLabel(zoneLabel, zone)] } },
+  nodeAffinity: { required: { nodeSelectorTerms: [selectorIn(zoneLabel, zone)] } },
 });
 /**
  * These Events vary between runs: the PV controller repeats its Events every 15 s, and each of its writes may
@@ -29,17 +29,17 @@ const ignoreRepeatedEvents = {
   nondeterministic: ['Event.count', 'Event:FailedScheduling', 'Event:WaitForPodScheduled'],
 };
 
-async function setUp(session: Session, driverSpec: object = {}): Promise<void> {
+async function addDriverAndNodes(session: Session, driverSpec: object = {}): Promise<void> {
   await session.create(
     makeManifest('storage.k8s.io/v1', 'CSIDriver', driver, { spec: { attachRequired: false, ...driverSpec } }),
   );
   for (const name of ['a', 'b']) await session.kubelet.addNode(name, inZone(name));
 }
 
-function untilSelected(session: Session): Promise<void> {
+function untilNodeSelected(session: Session): Promise<void> {
   return session.until(
     'a node is selected',
-    async () => (await session.get('persistentvolumeclaims/data'))?.metadata.annotations?.[selectedNode],
+    async () => (await session.get('persistentvolumeclaims/data'))?.metadata.annotations?.[selectedNodeAnnotation],
   );
 }
 
@@ -49,11 +49,11 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['VolumeBinding', 'VolumeRestrictions'],
     exclusive: true,
     async run(session) {
-      await setUp(session);
+      await addDriverAndNodes(session);
       await session.create(makePvc('unbound'), makePvc({ name: 'leaving', finalizers: ['example.com/hold'] }));
       await session.delete('persistentvolumeclaims/leaving');
       await session.settle();
-      await schedule(session, ...['missing', 'unbound', 'leaving'].map((name) => makePod(name, withPvcVolumes(name))));
+      await schedulePods(session, ...['missing', 'unbound', 'leaving'].map((name) => makePod(name, withPvcVolumes(name))));
       await session.snapshot('all wait', { nondeterministic: ['Event.count'] });
       await session.patch('persistentvolumeclaims/leaving', { metadata: { finalizers: null } });
     },
@@ -63,15 +63,15 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['VolumeBinding', 'persistentvolume-binder'],
     exclusive: true,
     async run(session) {
-      await setUp(session);
+      await addDriverAndNodes(session);
       await createAndSettle(
         session,
-        storageClass({ ...delayedBinding, provisioner: 'kubernetes.io/no-provisioner' }),
-        volume('small', zoneAffinity('a')),
-        volume('large', { ...zoneAffinity('b'), capacity: { storage: '5Gi' } }),
+        makeStorageClass({ ...delayedBinding, provisioner: 'kubernetes.io/no-provisioner' }),
+        makePv('small', zoneAffinity('a')),
+        makePv('large', { ...zoneAffinity('b'), capacity: { storage: '5Gi' } }),
       );
       await createAndSettle(session, makePvc('data', storageRequest('2Gi')), makePvc('huge', storageRequest('1Ti')));
-      await schedule(
+      await schedulePods(
         session,
         makePod('web', withPvcVolumes('data')),
         makePod('elsewhere', { ...withPvcVolumes('data'), nodeSelector: { [zoneLabel]: 'a' } }),
@@ -85,26 +85,26 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['VolumeBinding', 'persistentvolume-binder'],
     exclusive: true,
     async run(session) {
-      await setUp(session);
+      await addDriverAndNodes(session);
       await createAndSettle(
         session,
-        storageClass({
+        makeStorageClass({
           ...delayedBinding,
           allowedTopologies: [{ matchLabelExpressions: [{ key: zoneLabel, values: ['b'] }] }],
         }),
       );
       await createAndSettle(session, makePvc('data'));
       await session.create(makePod('web', withPvcVolumes('data')));
-      await untilSelected(session);
+      await untilNodeSelected(session);
       await session.snapshot('selected', ignoreRepeatedEvents);
       await session.patch('persistentvolumeclaims/data', {
-        metadata: { annotations: { [selectedNode]: null } },
+        metadata: { annotations: { [selectedNodeAnnotation]: null } },
       });
-      await untilSelected(session);
+      await untilNodeSelected(session);
       await session.snapshot('the provisioner gave up once', ignoreRepeatedEvents);
       const { name, namespace, uid } =
         (await session.get<PersistentVolumeClaim>('persistentvolumeclaims/data'))?.metadata ?? {};
-      await session.create(volume('made', { ...zoneAffinity('b'), claimRef: { name, namespace, uid } }));
+      await session.create(makePv('made', { ...zoneAffinity('b'), claimRef: { name, namespace, uid } }));
       await untilRunning(session, 'web');
       await session.snapshot('provisioned', ignoreRepeatedEvents);
     },
@@ -114,23 +114,23 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['VolumeBinding'],
     exclusive: true,
     async run(session) {
-      await setUp(session, { storageCapacity: true });
+      await addDriverAndNodes(session, { storageCapacity: true });
       const makeZoneCapacity = (zone: string, sizes: object) =>
         makeManifest('storage.k8s.io/v1', 'CSIStorageCapacity', zone, {
           storageClassName: 'fast',
-          nodeTopology: withLabel(zoneLabel, zone),
+          nodeTopology: selectorIn(zoneLabel, zone),
           ...sizes,
         });
       await createAndSettle(
         session,
-        storageClass(delayedBinding),
+        makeStorageClass(delayedBinding),
         makeZoneCapacity('a', { capacity: '1Ti', maximumVolumeSize: '1Gi' }),
       );
       await createAndSettle(session, makePvc('data', storageRequest('2Gi')));
-      await schedule(session, makePod('web', withPvcVolumes('data')));
+      await schedulePods(session, makePod('web', withPvcVolumes('data')));
       await session.snapshot('no room', ignoreRepeatedEvents);
       await session.create(makeZoneCapacity('b', { capacity: '2Gi' }));
-      await untilSelected(session);
+      await untilNodeSelected(session);
       await session.snapshot('room', ignoreRepeatedEvents);
     },
   },
@@ -139,18 +139,18 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['VolumeZone'],
     exclusive: true,
     async run(session) {
-      await setUp(session);
+      await addDriverAndNodes(session);
       const labelsByName = {
         several: { [zoneLabel]: 'b__c' },
         far: { [zoneLabel]: 'c' },
         old: { 'failure-domain.beta.kubernetes.io/zone': 'a' },
       };
       for (const [name, labels] of Object.entries(labelsByName))
-        await session.create(volume(name, {}, { labels }));
+        await session.create(makePv(name, {}, { labels }));
       await session.settle();
       const volumeNames = Object.keys(labelsByName);
       await createBoundPvcs(session, ...volumeNames.map((name) => makePvc(name, { volumeName: `fast-${name}` })));
-      await schedule(session, ...volumeNames.map((name) => makePod(name, withPvcVolumes(name))));
+      await schedulePods(session, ...volumeNames.map((name) => makePod(name, withPvcVolumes(name))));
       await session.snapshot('decided');
     },
   },
@@ -159,15 +159,15 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['VolumeRestrictions', 'DefaultPreemption'],
     exclusive: true,
     async run(session) {
-      await setUp(session);
+      await addDriverAndNodes(session);
       const singlePodAccess = { accessModes: ['ReadWriteOncePod'] };
-      await createAndSettle(session, volume('data', { ...singlePodAccess, ...zoneAffinity('a') }));
+      await createAndSettle(session, makePv('data', { ...singlePodAccess, ...zoneAffinity('a') }));
       await createBoundPvcs(session, makePvc('data', singlePodAccess));
       const rbdDiskSpec = {
         nodeSelector: { [zoneLabel]: 'b' },
         volumes: [{ name: 'disk', rbd: { monitors: ['ceph'], image: 'disk' } }],
       };
-      await schedule(
+      await schedulePods(
         session,
         makePod('first', withPvcVolumes('data')),
         makePod('second', withPvcVolumes('data')),
@@ -185,17 +185,17 @@ export const volumeScenarios: readonly Scenario[] = [
     covers: ['NodeVolumeLimits'],
     exclusive: true,
     async run(session) {
-      await setUp(session);
+      await addDriverAndNodes(session);
       const drivers = [{ name: driver, nodeID: 'a', allocatable: { count: 2 } }];
       const attachment = { attacher: driver, nodeName: 'a', source: { persistentVolumeName: 'fast-left' } };
       await createAndSettle(
         session,
         makeManifest('storage.k8s.io/v1', 'CSINode', 'a', { spec: { drivers } }),
         makeManifest('storage.k8s.io/v1', 'VolumeAttachment', 'left', { spec: attachment }),
-        ...['x', 'y', 'left'].map((name) => volume(name, zoneAffinity('a'))),
+        ...['x', 'y', 'left'].map((name) => makePv(name, zoneAffinity('a'))),
       );
       await createBoundPvcs(session, ...['x', 'y'].map((name) => makePvc(name, { volumeName: `fast-${name}` })));
-      await schedule(
+      await schedulePods(
         session,
         makePod('first', withPvcVolumes('x')),
         makePod('shares', withPvcVolumes('x')),
@@ -214,8 +214,8 @@ export const storageScoreScenario: Scenario = {
   covers: ['VolumeBinding'],
   exclusive: true,
   async run(session) {
-    await setUp(session, { storageCapacity: true });
-    const storageCapacity = (zone: string, capacity: string) =>
+    await addDriverAndNodes(session, { storageCapacity: true });
+    const makeZoneCapacity = (zone: string, capacity: string) =>
       makeManifest('storage.k8s.io/v1', 'CSIStorageCapacity', zone, {
         storageClassName: 'fast',
         nodeTopology: { matchLabels: { [zoneLabel]: zone } },
@@ -223,13 +223,13 @@ export const storageScoreScenario: Scenario = {
       });
     await createAndSettle(
       session,
-      storageClass(delayedBinding),
-      storageCapacity('a', '2Gi'),
-      storageCapacity('b', '50Gi'),
+      makeStorageClass(delayedBinding),
+      makeZoneCapacity('a', '2Gi'),
+      makeZoneCapacity('b', '50Gi'),
       makePvc('data'),
     );
     await session.create(makePod('db', withPvcVolumes('data')));
-    await untilSelected(session);
+    await untilNodeSelected(session);
     await session.settle();
     session.record('nominated', (await session.get<Pod>('pods/db'))?.status?.nominatedNodeName);
   },

@@ -1,13 +1,13 @@
 import type { Scenario } from '../../contract.js';
-import { scripted } from '../api/script.js';
-import { header, listYaml, podTemplate, selector, webHeader } from './parts.js';
+import { scriptedScenario } from '../api/script.js';
+import { header, listYaml, podTemplate, webSelector, webHeader } from './parts.js';
 
 /**
  * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections
  * or as empty strings.
  */
-const scaffold = `{${header('apps/v1', 'Deployment', 'web', 'annotations: null, labels: {}')}, spec: {strategy: {},
-      ${selector}, ${podTemplate(
+const chartDeployment = `{${header('apps/v1', 'Deployment', 'web', 'annotations: null, labels: {}')}, spec: {strategy: {},
+      ${webSelector}, ${podTemplate(
         `securityContext: {}, resources: {}, env: [{name: A, value: ''}, {name: B, value: null}, {name: C, valueFrom:
       {fieldRef: {fieldPath: status.podIP}}}], envFrom: null, args: [], imagePullPolicy: '', ports: [{name: http,
       containerPort: 80}], livenessProbe: {httpGet: {port: http}, initialDelaySeconds: 0}`,
@@ -16,9 +16,9 @@ const scaffold = `{${header('apps/v1', 'Deployment', 'web', 'annotations: null, 
       )}}}`;
 const serviceYaml = (spec: string) => `{${header('v1', 'Service', 'web')}, spec: {selector: {app: web}, ${spec}}}`;
 const chartService = serviceYaml("clusterIP: '', ports: [{port: 80, targetPort: http, nodePort: null}]");
-const scaledToZero = (spec: string) => `{${webHeader}, spec: {replicas: 0, ${selector}, ${spec}}}`;
+const zeroReplicaDeployment = (spec: string) => `{${webHeader}, spec: {replicas: 0, ${webSelector}, ${spec}}}`;
 const databaseYaml = (storage: string) => `{${header('apps/v1', 'StatefulSet', 'db')}, spec: {serviceName: web,
-      ${selector}, ${podTemplate()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
+      ${webSelector}, ${podTemplate()}, volumeClaimTemplates: [{metadata: {name: data}, spec: {storageClassName: $NS,
       accessModes: [ReadWriteOnce], resources: {requests: {storage: ${storage}}}}}]}}`;
 const hookJobHeader = `${header('batch/v1', 'Job', 'migrate', 'annotations: {helm.sh/hook: pre-upgrade}')}`;
 const releaseSecret = (version: number, status: string) => `{type: helm.sh/release.v1, data: {release: SDRzSQ==},
@@ -32,28 +32,28 @@ const bothProtocols = 'ports: [{name: tcp, port: 53}, {name: udp, port: 53, prot
  * on Kubernetes and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
  */
 export const chartScenarios: readonly Scenario[] = [
-  scripted(
+  scriptedScenario(
     'chart-client-side',
     `
-    kubectl apply -f - < ${listYaml(scaffold, chartService)}
+    kubectl apply -f - < ${listYaml(chartDeployment, chartService)}
     ready
-    kubectl apply -f - < ${listYaml(scaffold, chartService)}
+    kubectl apply -f - < ${listYaml(chartDeployment, chartService)}
     snapshot upgraded
-    kubectl apply --server-side -f - < ${listYaml(scaffold, chartService)}
+    kubectl apply --server-side -f - < ${listYaml(chartDeployment, chartService)}
     snapshot migrated`,
   ),
-  scripted(
+  scriptedScenario(
     'chart-server-side',
     `
-    ${applyWebAs}=helm ${scaffold}
+    ${applyWebAs}=helm ${chartDeployment}
     APPLY v1/services/web?fieldManager=helm ${chartService}
     ready
-    ${applyWebAs}=helm ${scaffold}
+    ${applyWebAs}=helm ${chartDeployment}
     APPLY v1/services/web?fieldManager=helm ${chartService}
-    ${applyWebAs}=flux&dryRun=All&force=true ${scaffold}
+    ${applyWebAs}=flux&dryRun=All&force=true ${chartDeployment}
     snapshot upgraded`,
   ),
-  scripted(
+  scriptedScenario(
     'chart-hooks',
     `
     POST v1/secrets?fieldManager=helm ${releaseSecret(1, 'pending-install')}
@@ -70,13 +70,13 @@ export const chartScenarios: readonly Scenario[] = [
     GET v1/secrets?labelSelector=owner%3Dhelm,status+in+(deployed,superseded)&fieldSelector=type%3Dhelm.sh/release.v1
     snapshot installed`,
   ),
-  scripted(
+  scriptedScenario(
     'chart-changed-unions',
     `
-    create ${scaledToZero(podTemplate('env: [{name: A, value: a}], livenessProbe: {tcpSocket: {port: 80}}', 'volumes: [{name: a}]'))}
+    create ${zeroReplicaDeployment(podTemplate('env: [{name: A, value: a}], livenessProbe: {tcpSocket: {port: 80}}', 'volumes: [{name: a}]'))}
     settle
-    ${applyWebAs}=helm&force=true ${scaledToZero('strategy: {type: Recreate}')}
-    ${applyWebAs}=helm ${scaledToZero(podTemplate('livenessProbe: {httpGet: {port: 80}}', 'volumes: [{name: a, secret: {secretName: a}}]'))}
+    ${applyWebAs}=helm&force=true ${zeroReplicaDeployment('strategy: {type: Recreate}')}
+    ${applyWebAs}=helm ${zeroReplicaDeployment(podTemplate('livenessProbe: {httpGet: {port: 80}}', 'volumes: [{name: a, secret: {secretName: a}}]'))}
     STRATEGIC apps/v1/deployments/web {spec: {${podTemplate('env: [{name: A, valueFrom: {secretKeyRef: {name: a, key: a}}}]')}}}
     STRATEGIC apps/v1/deployments/web {spec: {selector: {matchLabels: {release: a}}}}
     STRATEGIC apps/v1/deployments/web {spec: {strategy: {$retainKeys: [type], type: Recreate}}}
@@ -85,22 +85,22 @@ export const chartScenarios: readonly Scenario[] = [
     settle
     STRATEGIC apps/v1/deployments/web {spec: {template: {spec: {serviceAccountName: null}}}}`,
   ),
-  scripted(
+  scriptedScenario(
     'chart-repeated-keys',
     `
-    ${applyWebAs}=helm ${scaledToZero(podTemplate(duplicateEnv))}
-    kubectl apply -f - < ${scaledToZero(podTemplate(duplicateEnv))}
+    ${applyWebAs}=helm ${zeroReplicaDeployment(podTemplate(duplicateEnv))}
+    kubectl apply -f - < ${zeroReplicaDeployment(podTemplate(duplicateEnv))}
     snapshot repeated
-    ${applyWebAs}=other&dryRun=All ${scaledToZero(podTemplate('env: [{name: B, value: b}]'))}
-    ${applyWebAs}=other&dryRun=All&force=true ${scaledToZero(podTemplate('env: [{name: A, value: c}]'))}
-    kubectl apply -f - < ${scaledToZero(podTemplate('env: [{name: A, value: b}]'))}
+    ${applyWebAs}=other&dryRun=All ${zeroReplicaDeployment(podTemplate('env: [{name: B, value: b}]'))}
+    ${applyWebAs}=other&dryRun=All&force=true ${zeroReplicaDeployment(podTemplate('env: [{name: A, value: c}]'))}
+    kubectl apply -f - < ${zeroReplicaDeployment(podTemplate('env: [{name: A, value: b}]'))}
     kubectl apply -f - < ${serviceYaml('ports: [{name: tcp, port: 53}]')}
     kubectl apply -f - < ${serviceYaml(bothProtocols)}
     GET v1/services/web
     APPLY v1/services/web?fieldManager=helm&force=true ${serviceYaml(bothProtocols)}
     snapshot end`,
   ),
-  scripted(
+  scriptedScenario(
     'chart-database',
     `
     create {${header('v1', 'PersistentVolume', '$NS')}, spec: {storageClassName: $NS, capacity: {storage: 1Gi},
@@ -121,7 +121,7 @@ export const chartScenarios: readonly Scenario[] = [
     kubectl rollout status statefulset/db
     kubectl describe statefulset,pvc`,
   ),
-  scripted(
+  scriptedScenario(
     'chart-service-types',
     `
     APPLY v1/services/web?fieldManager=helm ${serviceYaml(`type: LoadBalancer, loadBalancerClass: example.com/a,
@@ -137,30 +137,30 @@ export const chartScenarios: readonly Scenario[] = [
     MERGE v1/services/web {spec: {type: ClusterIP, clusterIP: None, externalName: null}}
     snapshot end`,
   ),
-  scripted(
+  scriptedScenario(
     'chart-replicas-handover',
     `
-    ${applyWebAs}=helm quiet {${webHeader}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
+    ${applyWebAs}=helm quiet {${webHeader}, spec: {replicas: 1, ${webSelector}, ${podTemplate()}}}
     ready
     PUT apps/v1/deployments/web/scale?fieldManager=scaler {${header('autoscaling/v1', 'Scale', 'web')}, spec: {replicas: 2}}
     ready
-    ${applyWebAs}=helm {${webHeader}, spec: {replicas: 1, ${selector}, ${podTemplate()}}}
-    ${applyWebAs}=helm {${webHeader}, spec: {${selector}, ${podTemplate()}}}
+    ${applyWebAs}=helm {${webHeader}, spec: {replicas: 1, ${webSelector}, ${podTemplate()}}}
+    ${applyWebAs}=helm {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
     JSON apps/v1/deployments/web [{op: replace, path: /metadata/managedFields, value: [{}]}]
     ${applyWebAs}=flux {${webHeader}, spec: {replicas: 1}}
     ${applyWebAs}=flux {${webHeader}, spec: {minReadySeconds: 0, revisionHistoryLimit: 10}}
     snapshot end`,
   ),
-  scripted(
+  scriptedScenario(
     'chart-unset-values',
     `
-    ${applyWebAs}=helm ${scaledToZero(`revisionHistoryLimit: 3, ${podTemplate('args: [a], env: [{name: A}], resources: {limits: {cpu: 1}}')}`)}
+    ${applyWebAs}=helm ${zeroReplicaDeployment(`revisionHistoryLimit: 3, ${podTemplate('args: [a], env: [{name: A}], resources: {limits: {cpu: 1}}')}`)}
     settle
-    ${applyWebAs}=other&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
-    ${applyWebAs}=other&dryRun=All&force=true ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null')}`)}
-    ${applyWebAs}=helm&dryRun=All ${scaledToZero(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
-    ${applyWebAs}=helm&dryRun=All ${scaledToZero(podTemplate('env: [{name: A, value: true}]'))}
-    ${applyWebAs}=helm&dryRun=All ${scaledToZero(podTemplate('env: {A: a}'))}
+    ${applyWebAs}=other&dryRun=All ${zeroReplicaDeployment(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
+    ${applyWebAs}=other&dryRun=All&force=true ${zeroReplicaDeployment(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null')}`)}
+    ${applyWebAs}=helm&dryRun=All ${zeroReplicaDeployment(`revisionHistoryLimit: null, ${podTemplate('args: null, env: null, resources: null')}`)}
+    ${applyWebAs}=helm&dryRun=All ${zeroReplicaDeployment(podTemplate('env: [{name: A, value: true}]'))}
+    ${applyWebAs}=helm&dryRun=All ${zeroReplicaDeployment(podTemplate('env: {A: a}'))}
     APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a', 'labels: {version: 1}')}}
     APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a')}, data: {a: null}}
     APPLY v1/configmaps/a?fieldManager=helm {${header('v1', 'ConfigMap', 'a')}, data: null}`,

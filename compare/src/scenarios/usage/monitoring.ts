@@ -1,9 +1,9 @@
 // Compares the types, labels and buckets of the apiserver metrics of Kubernetes and kubelab.
 
 import type { Scenario } from '../../contract.js';
-import { crdsPath, crdPrefix, things } from '../api/custom.js';
+import { crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
 import { header } from './parts.js';
-import { registerWebhook, withWebhook } from './webhooks.js';
+import { registerWebhook, webhookScenario } from './webhooks.js';
 
 /** The stable and beta metrics of kube-apiserver, without those that docs/reference/differences.md names. */
 const metricNames = [
@@ -32,7 +32,7 @@ const metricNames = [
 const admissionApi = 'admissionregistration.k8s.io/v1';
 
 /** Generates requests first, because many metrics appear only once they have a value. */
-const warmUpScenario = withWebhook(
+const warmUpScenario = webhookScenario(
   'monitoring',
   () => ({ allowed: true }),
   `
@@ -43,12 +43,12 @@ const warmUpScenario = withWebhook(
       matchConstraints: {resourceRules: [{apiGroups: [$NS.io], apiVersions: [v1], operations: [CREATE], resources: [things]}]}}}
     create {${header(admissionApi, 'ValidatingAdmissionPolicyBinding', '$NS')}, spec: {policyName: $NS, validationActions: [Warn]}}
     ${registerWebhook('Validating', 'operations: [CREATE], resources: [things]')}
-    POST ${things} quiet {${header('$NS.io/v1', 'Thing', 'a')}}
+    POST ${thingsPath} quiet {${header('$NS.io/v1', 'Thing', 'a')}}
     GET v1/endpoints`,
 );
 
 /** Returns the parts of a metric that queries rely on: its type, the names of its labels, and its buckets. */
-function shapeOf(metricsText: string, name: string): object {
+function parseMetricSchema(metricsText: string, name: string): object {
   const series = metricsText.match(new RegExp(`^${name}(_bucket)?[{ ].*`, 'gm'))?.join() ?? '';
   return {
     type: new RegExp(`# TYPE ${name} (\\w+)`).exec(metricsText)?.[1],
@@ -63,7 +63,7 @@ export const monitoringScenario: Scenario = {
     await warmUpScenario.run(session);
     await session.request({
       path: '/metrics',
-      select: ({ body }) => Object.fromEntries(metricNames.map((name) => [name, shapeOf(String(body), name)])),
+      select: ({ body }) => Object.fromEntries(metricNames.map((name) => [name, parseMetricSchema(String(body), name)])),
     });
   },
 };

@@ -1,7 +1,7 @@
 import type { Scenario } from '../../contract.js';
-import { anySchema, crdsPath, crdPrefix, things } from '../api/custom.js';
-import { scripted } from '../api/script.js';
-import { header, podTemplate, selector } from './parts.js';
+import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
+import { scriptedScenario } from '../api/script.js';
+import { header, podTemplate, webSelector } from './parts.js';
 
 const crdYaml = (schema: string) =>
   `{${crdPrefix}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, ${schema}}]}}`;
@@ -16,7 +16,7 @@ const generatedSchema = (properties: string) => `additionalPrinterColumns: [{nam
       x-kubernetes-list-map-keys: [type], items: {type: object, required: [type, status], properties: {type: {type:
       string}, status: {type: string, enum: ['True', 'False']}, reason: {type: string, minLength: 1},
       lastTransitionTime: {type: string, format: date-time}}}}}}}}}`;
-const thing = (metadata = '') => header('$NS.io/v1', 'Thing', 'a', metadata);
+const thingHeader = (metadata = '') => header('$NS.io/v1', 'Thing', 'a', metadata);
 const ownedByThing = `ownerReferences: [{apiVersion: $NS.io/v1, kind: Thing, name: a, uid: $UID(things.$NS.io/a),
       controller: true, blockOwnerDeletion: true}]`;
 const leasesPath = 'coordination.k8s.io/v1/leases';
@@ -31,76 +31,76 @@ const acceptMetadata = 'accept:application/json;as=PartialObjectMetadata';
 export const operatorScenarios: readonly Scenario[] = [
   {
     slow: true,
-    ...scripted(
+    ...scriptedScenario(
       'operator-finalizer',
       `
     ${installCrd(anySchema)}
-    POST ${things} {${thing('finalizers: [cleanup]')}, spec: {size: 1}}
-    create {${header('apps/v1', 'Deployment', 'web', ownedByThing)}, spec: {${selector}, ${podTemplate()}}}
+    POST ${thingsPath} {${thingHeader('finalizers: [cleanup]')}, spec: {size: 1}}
+    create {${header('apps/v1', 'Deployment', 'web', ownedByThing)}, spec: {${webSelector}, ${podTemplate()}}}
     ready
-    DELETE ${things}/a
-    POST ${things} {${thing()}}
-    JSON ${things}/a [{op: add, path: /metadata/finalizers/-, value: example.com/late}]
-    MERGE ${things}/a/status {status: {phase: Deleting}}
-    JSON ${things}/a [{op: test, path: /metadata/finalizers/0, value: cleanup}, {op: remove, path: /metadata/finalizers/0}]
-    MERGE ${things}/a/status {status: {phase: Deleted}}
+    DELETE ${thingsPath}/a
+    POST ${thingsPath} {${thingHeader()}}
+    JSON ${thingsPath}/a [{op: add, path: /metadata/finalizers/-, value: example.com/late}]
+    MERGE ${thingsPath}/a/status {status: {phase: Deleting}}
+    JSON ${thingsPath}/a [{op: test, path: /metadata/finalizers/0, value: cleanup}, {op: remove, path: /metadata/finalizers/0}]
+    MERGE ${thingsPath}/a/status {status: {phase: Deleted}}
     gone deployments/web
     snapshot deleted`,
     ),
   },
-  scripted(
+  scriptedScenario(
     'operator-conditions',
     `
     ${installCrd(generatedSchema('size: {type: integer}'))}
-    POST ${things} {${thing('creationTimestamp: null')}, spec: {}, status: {}}
-    PUT ${things}/a/status {${thing()}, status: {}}
-    PUT ${things}/a/status {${thing("resourceVersion: '1'")}, status: {}}
-    PUT ${things}/a/status {${thing("resourceVersion: '$VERSION(things.$NS.io/a)'")}, spec: {size: 2},
+    POST ${thingsPath} {${thingHeader('creationTimestamp: null')}, spec: {}, status: {}}
+    PUT ${thingsPath}/a/status {${thingHeader()}, status: {}}
+    PUT ${thingsPath}/a/status {${thingHeader("resourceVersion: '1'")}, status: {}}
+    PUT ${thingsPath}/a/status {${thingHeader("resourceVersion: '$VERSION(things.$NS.io/a)'")}, spec: {size: 2},
       status: {conditions: null, unknown: 1}}
-    MERGE ${things}/a/status {status: {conditions: [{type: Ready, status: 'True', reason: '', lastTransitionTime: null}]}}
-    APPLY ${things}/a/status?fieldManager=a {${thing()}, status: {conditions: [{type: Ready, status: 'True'}]}}
-    APPLY ${things}/a/status?fieldManager=b {${thing()}, status: {conditions: [{type: Synced, status: 'True'}]}}
-    APPLY ${things}/a/status?fieldManager=b {${thing()}, status: {conditions: [{type: Ready, status: 'False'}]}}
-    GET ${things} table
-    APPLY ${things}/a/status?fieldManager=a {${thing()}, status: {}}
-    APPLY ${things}/a/status?fieldManager=b {${thing()}}
-    STRATEGIC ${things}/a {spec: {size: 1}}`,
+    MERGE ${thingsPath}/a/status {status: {conditions: [{type: Ready, status: 'True', reason: '', lastTransitionTime: null}]}}
+    APPLY ${thingsPath}/a/status?fieldManager=a {${thingHeader()}, status: {conditions: [{type: Ready, status: 'True'}]}}
+    APPLY ${thingsPath}/a/status?fieldManager=b {${thingHeader()}, status: {conditions: [{type: Synced, status: 'True'}]}}
+    APPLY ${thingsPath}/a/status?fieldManager=b {${thingHeader()}, status: {conditions: [{type: Ready, status: 'False'}]}}
+    GET ${thingsPath} table
+    APPLY ${thingsPath}/a/status?fieldManager=a {${thingHeader()}, status: {}}
+    APPLY ${thingsPath}/a/status?fieldManager=b {${thingHeader()}}
+    STRATEGIC ${thingsPath}/a {spec: {size: 1}}`,
   ),
-  scripted(
+  scriptedScenario(
     'operator-upgrade',
     `
     ${installCrd(generatedSchema('size: {type: integer}, old: {type: string}'))}
-    POST ${things} {${thing()}, spec: {size: 9, old: a}}
+    POST ${thingsPath} {${thingHeader()}, spec: {size: 9, old: a}}
     MERGE ${crdsPath}/things.$NS.io quiet ${crdYaml(
       generatedSchema(`size: {type: integer, maximum: 5}, mode:
       {type: string, default: fast, x-kubernetes-validations: [{rule: self == oldSelf, message: is immutable}]}`),
     )}
     settle
-    GET ${things}/a
-    MERGE ${things}/a {metadata: {labels: {a: b}}}
-    MERGE ${things}/a {spec: {size: 8}}
-    MERGE ${things}/a {spec: {mode: slow}}
-    MERGE ${things}/a {spec: {mode: null, size: 5}}
+    GET ${thingsPath}/a
+    MERGE ${thingsPath}/a {metadata: {labels: {a: b}}}
+    MERGE ${thingsPath}/a {spec: {size: 8}}
+    MERGE ${thingsPath}/a {spec: {mode: slow}}
+    MERGE ${thingsPath}/a {spec: {mode: null, size: 5}}
     MERGE ${crdsPath}/things.$NS.io {spec: {scope: Cluster}}
     MERGE ${crdsPath}/things.$NS.io {spec: {versions: [{name: v2, served: true, storage: true, ${anySchema}}]}}
     GET ${crdsPath}/things.$NS.io`,
   ),
-  scripted(
+  scriptedScenario(
     'operator-uninstall',
     `
     ${installCrd(anySchema)}
-    POST ${things} {${thing('finalizers: [example.com/cleanup]')}}
+    POST ${thingsPath} {${thingHeader('finalizers: [example.com/cleanup]')}}
     DELETE ${crdsPath}/things.$NS.io
     settle
     GET ${crdsPath}/things.$NS.io
-    GET ${things}
-    POST ${things} {${header('$NS.io/v1', 'Thing', 'b')}}
-    MERGE ${things}/a {metadata: {finalizers: []}}
+    GET ${thingsPath}
+    POST ${thingsPath} {${header('$NS.io/v1', 'Thing', 'b')}}
+    MERGE ${thingsPath}/a {metadata: {finalizers: []}}
     gone customresourcedefinitions/things.$NS.io
     settle
-    GET ${things}`,
+    GET ${thingsPath}`,
   ),
-  scripted(
+  scriptedScenario(
     'operator-lease-and-events',
     `
     POST ${leasesPath} {metadata: {name: a}, spec: {holderIdentity: a, leaseDurationSeconds: 15, renewTime: ${microTime}, leaseTransitions: 0}}
@@ -119,7 +119,7 @@ export const operatorScenarios: readonly Scenario[] = [
     GET v1/events table
     GET v1/events`,
   ),
-  scripted(
+  scriptedScenario(
     'operator-cache',
     `
     create [{${header('v1', 'Secret', 'start')}}, {${header('v1', 'Secret', 'a', 'labels: {app: a}')}}]
@@ -132,25 +132,25 @@ export const operatorScenarios: readonly Scenario[] = [
     watch secrets labelSelector=app%3Da&resourceVersion=$VERSION(secrets/start)
     watch secrets fieldSelector=metadata.name%3Dstart`,
   ),
-  scripted(
+  scriptedScenario(
     'operator-applied-spec',
     `
     ${installCrd(
       generatedSchema(`size: {type: integer}, name: {type: string}, enabled: {type: boolean}, tags: {type: object,
       additionalProperties: {type: string}}`),
     )}
-    APPLY ${things}/a?fieldManager=a {${thing()}, spec: {size: '1'}}
-    APPLY ${things}/a?fieldManager=a {${thing()}, spec: {name: 1.5}}
-    APPLY ${things}/a?fieldManager=a {${thing()}, spec: {enabled: 'true'}}
-    APPLY ${things}/a?fieldManager=a {${thing()}, spec: {tags: [a]}}
-    APPLY ${things}/a?fieldManager=a {${thing('creationTimestamp: null')}, spec: {size: 1, tags: {a: a}}, status: {conditions: null}}
-    APPLY ${things}/a?fieldManager=a&dryRun=All {${thing()}, spec: {size: null, tags: {a: a}}}
-    APPLY ${things}/a?fieldManager=a&dryRun=All {${thing()}, spec: {size: 1, tags: {}}}
-    APPLY ${things}/a?fieldManager=a&dryRun=All {${thing()}, spec: {size: 1}}
-    APPLY ${things}/a?fieldManager=a&dryRun=All {${thing()}, spec: {}}
-    APPLY ${things}/a?fieldManager=a&dryRun=All {${thing()}}
-    APPLY ${things}/a/status?fieldManager=a {${thing()}, status: {conditions: [{type: Ready, status: 'True'}]}}
-    APPLY ${things}/a/status?fieldManager=a&dryRun=All {${thing()}, status: {conditions: []}}
-    APPLY ${things}/a/status?fieldManager=a&dryRun=All {${thing()}}`,
+    APPLY ${thingsPath}/a?fieldManager=a {${thingHeader()}, spec: {size: '1'}}
+    APPLY ${thingsPath}/a?fieldManager=a {${thingHeader()}, spec: {name: 1.5}}
+    APPLY ${thingsPath}/a?fieldManager=a {${thingHeader()}, spec: {enabled: 'true'}}
+    APPLY ${thingsPath}/a?fieldManager=a {${thingHeader()}, spec: {tags: [a]}}
+    APPLY ${thingsPath}/a?fieldManager=a {${thingHeader('creationTimestamp: null')}, spec: {size: 1, tags: {a: a}}, status: {conditions: null}}
+    APPLY ${thingsPath}/a?fieldManager=a&dryRun=All {${thingHeader()}, spec: {size: null, tags: {a: a}}}
+    APPLY ${thingsPath}/a?fieldManager=a&dryRun=All {${thingHeader()}, spec: {size: 1, tags: {}}}
+    APPLY ${thingsPath}/a?fieldManager=a&dryRun=All {${thingHeader()}, spec: {size: 1}}
+    APPLY ${thingsPath}/a?fieldManager=a&dryRun=All {${thingHeader()}, spec: {}}
+    APPLY ${thingsPath}/a?fieldManager=a&dryRun=All {${thingHeader()}}
+    APPLY ${thingsPath}/a/status?fieldManager=a {${thingHeader()}, status: {conditions: [{type: Ready, status: 'True'}]}}
+    APPLY ${thingsPath}/a/status?fieldManager=a&dryRun=All {${thingHeader()}, status: {conditions: []}}
+    APPLY ${thingsPath}/a/status?fieldManager=a&dryRun=All {${thingHeader()}}`,
   ),
 ];

@@ -8,10 +8,10 @@ export const header = (apiVersion: string, kind: string, name: string, metadata 
 
 export const listYaml = (...objects: string[]) => `{apiVersion: v1, kind: List, items: [${objects.join(', ')}]}`;
 
-export const selector = 'selector: {matchLabels: {app: web}}';
+export const webSelector = 'selector: {matchLabels: {app: web}}';
 
 /** Returns a pod template. The fake kubelet keeps its pods unready until the script runs a `ready` step. */
-export const podTemplate = (containerFields = '', spec = '') =>
-  `template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: unready, ${containerFields}}], ${spec}}}`;
+export const podTemplate = (containerFields = '', specFields = '') =>
+  `template: {metadata: {labels: {app: web}}, spec: {containers: [{name: main, image: unready, ${containerFields}}], ${specFields}}}`;
 
 export const webHeader = header('apps/v1', 'Deployment', 'web');

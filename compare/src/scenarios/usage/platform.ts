@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
-import { scripted } from '../api/script.js';
-import { header, podTemplate, selector, webHeader } from './parts.js';
+import { scriptedScenario } from '../api/script.js';
+import { header, podTemplate, webSelector, webHeader } from './parts.js';
 
 const rbacApi = 'rbac.authorization.k8s.io/v1';
 const networkingApi = 'networking.k8s.io/v1';
@@ -16,12 +16,12 @@ const asOperator = 'impersonate-user:system:serviceaccount:$NS:default';
  * Kubernetes and on kubelab, and the results are compared. ../api/script.ts describes the step notation.
  */
 export const platformScenarios: readonly Scenario[] = [
-  scripted(
+  scriptedScenario(
     'platform-node-agent',
     `
     create {${header('scheduling.k8s.io/v1', 'PriorityClass', '$NS')}, value: 1000}
     settle
-    APPLY apps/v1/daemonsets/agent?fieldManager=helm {${header('apps/v1', 'DaemonSet', 'agent')}, spec: {${selector},
+    APPLY apps/v1/daemonsets/agent?fieldManager=helm {${header('apps/v1', 'DaemonSet', 'agent')}, spec: {${webSelector},
       ${podTemplate('ports: [{containerPort: 9100}]', 'hostNetwork: true, priorityClassName: $NS, tolerations: [{operator: Exists}]')}}}
     ready
     MERGE /api/v1/namespaces/$NS {metadata: {labels: {pod-security.kubernetes.io/enforce: baseline}}}
@@ -30,7 +30,7 @@ export const platformScenarios: readonly Scenario[] = [
     event FailedCreate
     snapshot refused`,
   ),
-  scripted(
+  scriptedScenario(
     'platform-backup',
     `
     ${applyTwice(
@@ -46,7 +46,7 @@ export const platformScenarios: readonly Scenario[] = [
     snapshot done
     kubectl get cronjobs,jobs -o wide`,
   ),
-  scripted(
+  scriptedScenario(
     'platform-routes',
     `
     ${applyTwice(
@@ -65,7 +65,7 @@ export const platformScenarios: readonly Scenario[] = [
     PUT ${networkingApi}/ingresses/a/status {metadata: {name: a}, status: {loadBalancer: {ingress: [{hostname: example.com}]}}}
     kubectl describe ingress,networkpolicy`,
   ),
-  scripted(
+  scriptedScenario(
     'platform-delegation',
     `
     ${applyTwice(
@@ -84,28 +84,28 @@ export const platformScenarios: readonly Scenario[] = [
     POST ${rbacApi}/rolebindings ${asOperator} {metadata: {name: b}, roleRef: {kind: Role, name: later}}
     GET /api/v1/secrets?limit=500&resourceVersion=0 ${asOperator}`,
   ),
-  scripted(
+  scriptedScenario(
     'platform-restore',
     `
     POST apps/v1/deployments
       {${header('apps/v1', 'Deployment', 'web', exportedMetadata)},
-      spec: {${selector}, ${podTemplate()}}, status: {replicas: 3}}
+      spec: {${webSelector}, ${podTemplate()}}, status: {replicas: 3}}
     ready
-    PUT apps/v1/deployments/web {${header('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${selector}, ${podTemplate()}}}
+    PUT apps/v1/deployments/web {${header('apps/v1', 'Deployment', 'web', 'uid: a')}, spec: {${webSelector}, ${podTemplate()}}}
     APPLY apps/v1/deployments/web?fieldManager=a {${header('apps/v1', 'Deployment', 'web', 'uid: a')}}
-    PUT apps/v1/deployments/web {${webHeader}, spec: {${selector}, ${podTemplate()}}}
+    PUT apps/v1/deployments/web {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
     create {${header('v1', 'PersistentVolumeClaim', 'data', "annotations: {pv.kubernetes.io/bind-completed: 'yes'}")},
       spec: {volumeName: $NS, accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}
     phase persistentvolumeclaims/data Lost
     snapshot restored`,
   ),
-  scripted(
+  scriptedScenario(
     'platform-typed-apply',
     `
     ${applyTwice(
       'apps/v1/statefulsets/a',
       `{${header('apps/v1', 'StatefulSet', 'a', 'creationTimestamp: null')}, spec:
-      {replicas: 0, serviceName: '', updateStrategy: {}, ${selector}, ${podTemplate('resources: {}')},
+      {replicas: 0, serviceName: '', updateStrategy: {}, ${webSelector}, ${podTemplate('resources: {}')},
       volumeClaimTemplates: [{metadata: {name: a, creationTimestamp: null}, spec: {accessModes: [ReadWriteOnce], resources:
       {requests: {storage: 1Gi}}}, status: {}}]}, status: {replicas: 0, availableReplicas: 0}}`,
     )}
@@ -117,7 +117,7 @@ export const platformScenarios: readonly Scenario[] = [
     ${applyTwice(
       'policy/v1/poddisruptionbudgets/a',
       `{${header('policy/v1', 'PodDisruptionBudget', 'a')}, spec:
-      {minAvailable: null, maxUnavailable: 25%, ${selector}}, status: {expectedPods: 0}}`,
+      {minAvailable: null, maxUnavailable: 25%, ${webSelector}}, status: {expectedPods: 0}}`,
     )}`,
   ),
 ];

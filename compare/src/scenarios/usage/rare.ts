@@ -1,18 +1,18 @@
 import type { Scenario } from '../../contract.js';
-import { anySchema, crdsPath, crdPrefix, things } from '../api/custom.js';
-import { idleSpec, scripted } from '../api/script.js';
+import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
+import { idleSpec, scriptedScenario } from '../api/script.js';
 import { header } from './parts.js';
-import { registerWebhook, withWebhook } from './webhooks.js';
+import { registerWebhook, webhookScenario } from './webhooks.js';
 
 const admissionApi = 'admissionregistration.k8s.io/v1';
 const policyYaml = (resources: string, fields: string) =>
   `{${header(admissionApi, 'ValidatingAdmissionPolicy', '$NS')}, spec: {${fields}, matchConstraints:
       {resourceRules: [{apiGroups: ['*'], apiVersions: ['*'], operations: ['*'], resources: [${resources}]}],
       objectSelector: {matchLabels: {checked: $NS}}}}}`;
-const tryPolicy = (fields: string) =>
+const dryRunPolicy = (fields: string) =>
   `POST /apis/${admissionApi}/validatingadmissionpolicies?dryRun=All quiet ${policyYaml('secrets', fields)}`;
 const passingValidation = "validations: [{expression: 'true'}]";
-const variable = "variables: [{name: a, expression: '1'}]";
+const variablesField = "variables: [{name: a, expression: '1'}]";
 const acceptMetadata = 'accept:application/json;g=meta.k8s.io;v=v1;as=PartialObjectMetadata';
 const localReviewsPath = 'authorization.k8s.io/v1/localsubjectaccessreviews';
 const reviewSpec = 'spec: {user: ada, resourceAttributes: {namespace: $NS}}';
@@ -25,16 +25,16 @@ const eventYaml = `{${header('events.k8s.io/v1', 'Event', 'a')}, eventTime: '209
  * compared. ../api/script.ts describes the step notation.
  */
 export const rareScenarios: readonly Scenario[] = [
-  scripted(
+  scriptedScenario(
     'rare-policy-names',
     `
-    ${tryPolicy("validations: [{expression: 'params.a == 1'}]")}
-    ${tryPolicy("validations: [{expression: 'params.a == 1'}], paramKind: {apiVersion: v1, kind: Secret}")}
-    ${tryPolicy("validations: [{expression: 'variables.a == 1'}]")}
-    ${tryPolicy(`${variable}, validations: [{expression: 'variables.a == 1 && has(variables.a)'}]`)}
-    ${tryPolicy(`${passingValidation}, variables: [{name: a, expression: variables.b}, {name: b, expression: '1'}]`)}
-    ${tryPolicy(`${passingValidation}, ${variable}, matchConditions: [{name: a, expression: 'variables.a == 1'}]`)}
-    ${tryPolicy(`validations: [{expression: 'true',
+    ${dryRunPolicy("validations: [{expression: 'params.a == 1'}]")}
+    ${dryRunPolicy("validations: [{expression: 'params.a == 1'}], paramKind: {apiVersion: v1, kind: Secret}")}
+    ${dryRunPolicy("validations: [{expression: 'variables.a == 1'}]")}
+    ${dryRunPolicy(`${variablesField}, validations: [{expression: 'variables.a == 1 && has(variables.a)'}]`)}
+    ${dryRunPolicy(`${passingValidation}, variables: [{name: a, expression: variables.b}, {name: b, expression: '1'}]`)}
+    ${dryRunPolicy(`${passingValidation}, ${variablesField}, matchConditions: [{name: a, expression: 'variables.a == 1'}]`)}
+    ${dryRunPolicy(`validations: [{expression: 'true',
       messageExpression: 'authorizer.path("/").check("get").reason()'}]`)}
     create ${policyYaml('secrets, tokenreviews', "validations: [{expression: 'has(request.name)'}]")}
     create {${header(admissionApi, 'ValidatingAdmissionPolicyBinding', '$NS')},
@@ -47,7 +47,7 @@ export const rareScenarios: readonly Scenario[] = [
     DELETE v1/secrets
     DELETE v1/secrets/a`,
   ),
-  withWebhook(
+  webhookScenario(
     'rare-reviews',
     (review, session) => {
       session.record('review', review);
@@ -60,17 +60,17 @@ export const rareScenarios: readonly Scenario[] = [
     ${registerWebhook('Validating', 'operations: [CREATE], resources: [localsubjectaccessreviews]')}
     POST ${localReviewsPath} {${reviewSpec}}`,
   ),
-  scripted(
+  scriptedScenario(
     'rare-requests',
     `
     POST ${crdsPath} quiet {${crdPrefix}, versions: [{name: v1, served: true, storage: true, ${anySchema},
       subresources: {status: {}}}]}}
     condition customresourcedefinitions/things.$NS.io Established
     settle
-    DELETE ${things}/a/status
-    PUT ${things} {}
-    MERGE ${things} {}
-    GET ${things} ${acceptMetadata}
+    DELETE ${thingsPath}/a/status
+    PUT ${thingsPath} {}
+    MERGE ${thingsPath} {}
+    GET ${thingsPath} ${acceptMetadata}
     GET apps/v1/deployments ${acceptMetadata}
     GET v1/serviceaccounts/default ${acceptMetadata}List
     DELETE ${crdsPath}/things.$NS.io quiet

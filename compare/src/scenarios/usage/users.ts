@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
-import { scripted } from '../api/script.js';
-import { header, listYaml, podTemplate, selector, webHeader } from './parts.js';
+import { scriptedScenario } from '../api/script.js';
+import { header, listYaml, podTemplate, webSelector, webHeader } from './parts.js';
 
 const labelledConfigMap = (name: string) => `{${header('v1', 'ConfigMap', name, 'labels: {set: a}')}}`;
 const asRobot = '--as=system:serviceaccount:$NS:robot';
@@ -10,7 +10,7 @@ const asRobot = '--as=system:serviceaccount:$NS:robot';
  * are compared. ../api/script.ts describes the step notation.
  */
 export const userScenarios: readonly Scenario[] = [
-  scripted(
+  scriptedScenario(
     'user-first-app',
     `
     kubectl create deployment web --image=unready --port=8080
@@ -24,10 +24,10 @@ export const userScenarios: readonly Scenario[] = [
     kubectl delete deployment,service web
     snapshot deleted`,
   ),
-  scripted(
+  scriptedScenario(
     'user-set-and-restart',
     `
-    create {${webHeader}, spec: {${selector}, ${podTemplate()}}}
+    create {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
     ready
     kubectl create configmap settings --from-literal=log-level=debug
     kubectl set env deployment/web --from=configmap/settings
@@ -40,7 +40,7 @@ export const userScenarios: readonly Scenario[] = [
     kubectl scale deployment/web --current-replicas=2 --replicas=3
     snapshot restarted`,
   ),
-  scripted(
+  scriptedScenario(
     'user-debug-pod',
     `
     kubectl run web --image=web --env=A=b --port=80 --expose -- sleep 100
@@ -55,22 +55,22 @@ export const userScenarios: readonly Scenario[] = [
     kubectl describe pod web
     kubectl delete pod web --force --grace-period=0`,
   ),
-  scripted(
+  scriptedScenario(
     'user-mistakes',
     `
-    kubectl apply -f - < {${webHeader}, spec: {replica: 2, ${selector}, ${podTemplate('port: 80')}}}
-    kubectl apply -f - < {${webHeader}, spec: {${selector}, ${podTemplate('env: [{name: A, value: 1}]')}}}
-    kubectl apply -f - < {${webHeader}, spec: {${selector}, ${podTemplate('resources: {limits: {memory: 1GB}}')}}}
+    kubectl apply -f - < {${webHeader}, spec: {replica: 2, ${webSelector}, ${podTemplate('port: 80')}}}
+    kubectl apply -f - < {${webHeader}, spec: {${webSelector}, ${podTemplate('env: [{name: A, value: 1}]')}}}
+    kubectl apply -f - < {${webHeader}, spec: {${webSelector}, ${podTemplate('resources: {limits: {memory: 1GB}}')}}}
     kubectl apply -f - < {${webHeader}, spec: {${podTemplate('volumeMounts: [{name: a, mountPath: /a}]', 'restartPolicy: Never')}}}
     kubectl apply -f - < {${header('extensions/v1beta1', 'Ingress', 'web')}}
     kubectl apply -f - < {${header('v1', 'Secret', 'a')}, data: {password: not base64}}
-    kubectl apply --server-side -f - < {${webHeader}, spec: {replicas: two, ${selector}, ${podTemplate()}}}
-    kubectl apply --server-side -f - < {${webHeader}, spec: {${selector}, ${podTemplate('command: sleep')}}}
+    kubectl apply --server-side -f - < {${webHeader}, spec: {replicas: two, ${webSelector}, ${podTemplate()}}}
+    kubectl apply --server-side -f - < {${webHeader}, spec: {${webSelector}, ${podTemplate('command: sleep')}}}
     kubectl create configmap My_Map
     kubectl create configmap a -n absent
     kubectl get pods --field-selector=spec.image=a`,
   ),
-  scripted(
+  scriptedScenario(
     'user-secrets',
     `
     kubectl create secret generic login --from-literal=user=ada --type=kubernetes.io/basic-auth
@@ -87,7 +87,7 @@ export const userScenarios: readonly Scenario[] = [
     kubectl describe secrets,serviceaccounts
     snapshot end`,
   ),
-  scripted(
+  scriptedScenario(
     'user-permissions',
     `
     kubectl create serviceaccount robot
@@ -104,7 +104,7 @@ export const userScenarios: readonly Scenario[] = [
     kubectl get rolebindings -o wide
     snapshot end`,
   ),
-  scripted(
+  scriptedScenario(
     'user-prune',
     `
     kubectl apply -f - < ${listYaml(labelledConfigMap('a'), labelledConfigMap('b'), labelledConfigMap('c'))}
@@ -116,13 +116,13 @@ export const userScenarios: readonly Scenario[] = [
     kubectl get configmaps --chunk-size=1 --sort-by=.metadata.name -L set
     snapshot end`,
   ),
-  scripted(
+  scriptedScenario(
     'user-quota-rollout',
     `
     create {${header('v1', 'LimitRange', 'defaults')}, spec: {limits: [{type: Container, default: {cpu: 500m, memory: 256Mi}}]}}
     kubectl create quota team --hard=limits.cpu=500m,requests.memory=1G,count/deployments.apps=1
     settle
-    create {${webHeader}, spec: {${selector}, ${podTemplate()}}}
+    create {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
     ready
     kubectl create deployment second --image=web
     kubectl set image deployment/web main=unready:2
@@ -133,7 +133,7 @@ export const userScenarios: readonly Scenario[] = [
     ready
     snapshot end`,
   ),
-  scripted(
+  scriptedScenario(
     'user-resize',
     `
     create {${header('v1', 'Pod', 'web')}, spec: {initContainers: [{name: init, image: web}, {name: proxy, image: web,
@@ -151,7 +151,7 @@ export const userScenarios: readonly Scenario[] = [
     kubectl wait pod/web --for=condition=example.com/balanced
     snapshot end`,
   ),
-  scripted(
+  scriptedScenario(
     'user-pending-pod',
     `
     create {${header('v1', 'Pod', 'web')}, spec: {nodeSelector: {disk: fast}, containers: [{name: a, image: web}, {name: b, image: web}]}}

@@ -2,12 +2,12 @@
 // compared. ../api/script.ts describes the step notation.
 
 import type { KubeObject } from '@kubelab/api';
-import { send, serve } from '@kubelab/e2e/https-server';
+import { sendResponse, serveHttps } from '@kubelab/e2e/https-server';
 import type { Scenario, Session } from '../../contract.js';
-import { anySchema, crdsPath, crdPrefix, things } from '../api/custom.js';
+import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
 import { runScript } from '../api/script.js';
 import { issueServingCert, createCa } from '../authority.js';
-import { header, podTemplate, selector, webHeader } from './parts.js';
+import { header, podTemplate, webSelector, webHeader } from './parts.js';
 
 /** The request of an AdmissionReview or of a ConversionReview. */
 interface Review {
@@ -22,12 +22,12 @@ type Respond = (review: Review, session: Session) => object;
  * Returns a scenario that starts a webhook server on localhost and then runs a script. In the script, $CLIENT
  * expands to the webhook's clientConfig.
  */
-export function withWebhook(name: string, respond: Respond, steps: string): Scenario {
+export function webhookScenario(name: string, respond: Respond, steps: string): Scenario {
   const run = async (session: Session) => {
     const authority = await createCa('webhooks');
-    const server = await serve(await issueServingCert(authority, ['127.0.0.1']), (body, httpResponse) => {
+    const server = await serveHttps(await issueServingCert(authority, ['127.0.0.1']), (body, httpResponse) => {
       const { apiVersion, kind, request } = JSON.parse(body);
-      send(httpResponse, { apiVersion, kind, response: { uid: request.uid, ...respond(request, session) } });
+      sendResponse(httpResponse, { apiVersion, kind, response: { uid: request.uid, ...respond(request, session) } });
     });
     const clientConfig = `{url: 'https://127.0.0.1:${server.port}', caBundle: ${btoa(authority.certPem)}}`;
     try {
@@ -46,8 +46,8 @@ export const registerWebhook = (type: string, rule: string) =>
     settle
     settle`;
 
-const sidecar = [{ op: 'add', path: '/spec/containers/-', value: { name: 'proxy', image: 'proxy' } }];
-const verdicts = new Map<string | undefined, object>([
+const sidecarPatch = [{ op: 'add', path: '/spec/containers/-', value: { name: 'proxy', image: 'proxy' } }];
+const responsesByName = new Map<string | undefined, object>([
   ['silent', { allowed: false }],
   ['denied', { allowed: false, status: { code: 403, reason: 'Forbidden', message: 'no' }, warnings: ['a'] }],
   [
@@ -57,25 +57,25 @@ const verdicts = new Map<string | undefined, object>([
 ]);
 
 export const webhookScenarios: readonly Scenario[] = [
-  withWebhook(
+  webhookScenario(
     'operator-injection',
     (review, session) => {
       session.record('reviewed', review.object);
-      return { allowed: true, patchType: 'JSONPatch', patch: btoa(JSON.stringify(sidecar)) };
+      return { allowed: true, patchType: 'JSONPatch', patch: btoa(JSON.stringify(sidecarPatch)) };
     },
     `
     ${registerWebhook('Mutating', 'operations: [CREATE], resources: [pods]')}
     POST v1/pods?dryRun=All {metadata: {name: a}, spec: {containers: [{name: main, image: web}]}}
     POST v1/pods {metadata: {name: a}, spec: {containers: [{name: proxy, image: web}]}}
-    create {${webHeader}, spec: {${selector}, ${podTemplate()}}}
+    create {${webHeader}, spec: {${webSelector}, ${podTemplate()}}}
     ready
     snapshot injected`,
   ),
-  withWebhook(
+  webhookScenario(
     'operator-validation',
     (review, session) => {
       session.record('review', review);
-      return verdicts.get(review.object?.metadata.name) ?? { allowed: true, warnings: ['deprecated'] };
+      return responsesByName.get(review.object?.metadata.name) ?? { allowed: true, warnings: ['deprecated'] };
     },
     `
     ${registerWebhook('Validating', "operations: ['*'], resources: [secrets, deployments/scale, pods/eviction]")}
@@ -86,12 +86,12 @@ export const webhookScenarios: readonly Scenario[] = [
     MERGE v1/secrets/a?dryRun=All {stringData: {a: b}}
     DELETE v1/secrets/a?dryRun=All
     DELETE v1/secrets {propagationPolicy: Background}
-    create {${webHeader}, spec: {replicas: 0, ${selector}, ${podTemplate()}}}
+    create {${webHeader}, spec: {replicas: 0, ${webSelector}, ${podTemplate()}}}
     settle
     MERGE apps/v1/deployments/web/scale?dryRun=All {spec: {replicas: 1}}
     POST v1/pods/a/eviction {${header('policy/v1', 'Eviction', 'a')}}`,
   ),
-  withWebhook(
+  webhookScenario(
     'operator-conversion',
     ({ objects = [], desiredAPIVersion: apiVersion = '' }) => ({
       result: { status: 'Success' },
@@ -107,16 +107,16 @@ export const webhookScenarios: readonly Scenario[] = [
       deprecated: true, ${anySchema}}, {name: v2, served: true, storage: false, ${anySchema}}]}}
     condition customresourcedefinitions/things.$NS.io Established
     settle
-    APPLY ${things}/a?fieldManager=a {${header('$NS.io/v1', 'Thing', 'a')}, size: 1}
+    APPLY ${thingsPath}/a?fieldManager=a {${header('$NS.io/v1', 'Thing', 'a')}, size: 1}
     GET $NS.io/v2/things
     APPLY $NS.io/v2/things/a?fieldManager=b {${header('$NS.io/v2', 'Thing', 'a')}, replicas: 2}
     MERGE $NS.io/v2/things/a {replicas: 3}
     JSON ${crdsPath}/things.$NS.io [{op: add, path: /spec/versions/0/storage, value: false},
       {op: add, path: /spec/versions/1/storage, value: true}]
     settle
-    MERGE ${things}/a {}
+    MERGE ${thingsPath}/a {}
     MERGE ${crdsPath}/things.$NS.io/status {status: {storedVersions: [v2]}}
-    DELETE ${things}/a
+    DELETE ${thingsPath}/a
     DELETE ${crdsPath}/things.$NS.io quiet
     gone customresourcedefinitions/things.$NS.io`,
   ),

@@ -3,7 +3,7 @@
 
 import type { Event } from '@kubelab/api';
 import type { Scenario, Session } from '../../contract.js';
-import { makeAutoscaler, labels, makeReplicaSet, template } from './manifests.js';
+import { makeAutoscaler, labels, makeReplicaSet, makeTemplate } from './manifests.js';
 import { withMetrics } from './metrics-adapter.js';
 import { untilCondition, untilCount, untilStatus } from './steps.js';
 
@@ -14,9 +14,9 @@ const externalMetric = {
   external: { metric: { name: 'queue', selector: { matchLabels: labels } }, target: averageTarget },
 };
 
-const utilization = (averageUtilization: number) => ({ type: 'Utilization', averageUtilization });
+const utilizationTarget = (averageUtilization: number) => ({ type: 'Utilization', averageUtilization });
 const resourceMetric = (name: string, target: object) => ({ type: 'Resource', resource: { name, target } });
-const cpuMetric = (percent: number) => resourceMetric('cpu', utilization(percent));
+const cpuMetric = (percent: number) => resourceMetric('cpu', utilizationTarget(percent));
 const serviceMetric = (target: object) => ({
   type: 'Object',
   object: {
@@ -31,7 +31,7 @@ async function recordFirstDecisions(
   session: Session,
   cases: readonly (readonly [name: string, replicas: number, metrics: object[], behavior?: object])[],
 ): Promise<void> {
-  const { spec } = template('web:1', {
+  const { spec } = makeTemplate('web:1', {
     containers: [{ name: 'main', image: 'web:1', resources: { requests: { cpu: '100m' } } }],
   });
   for (const [name, replicas] of cases)
@@ -162,15 +162,15 @@ export const autoscalerScenarios: readonly Scenario[] = [
           ],
           ['delayed', 1, [cpuMetric(10)], { scaleUp: { stabilizationWindowSeconds: 60 } }],
           ['memory', 1, [resourceMetric('memory', { type: 'AverageValue', averageValue: '60Mi' })]],
-          ['no-request', 1, [resourceMetric('memory', utilization(50))]],
-          ['one-missing', 1, [resourceMetric('memory', utilization(50)), cpuMetric(100)]],
+          ['no-request', 1, [resourceMetric('memory', utilizationTarget(50))]],
+          ['one-missing', 1, [resourceMetric('memory', utilizationTarget(50)), cpuMetric(100)]],
           [
             'container',
             1,
             [
               {
                 type: 'ContainerResource',
-                containerResource: { name: 'cpu', container: 'main', target: utilization(100) },
+                containerResource: { name: 'cpu', container: 'main', target: utilizationTarget(100) },
               },
             ],
           ],

@@ -2,7 +2,7 @@
 // compared. The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makeBudget, makeDeployment, makeJob, makePod, statefulSet, template } from './manifests.js';
+import { makeBudget, makeDeployment, makeJob, makePod, makeStatefulSet, makeTemplate } from './manifests.js';
 import { untilCondition, makeReady, untilStatus, waitForRunningPod, setImage, setSpec } from './steps.js';
 
 const webBudget = 'poddisruptionbudgets/web';
@@ -59,7 +59,7 @@ export const budgetScenarios: readonly Scenario[] = [
     name: 'budget-scale',
     covers: ['disruption'],
     run: async (session) => {
-      await session.create(makeDeployment({ replicas: 2, template: template('unready') }), statefulSet());
+      await session.create(makeDeployment({ replicas: 2, template: makeTemplate('unready') }), makeStatefulSet());
       await makeReady(session, 2);
       await session.create(makeBudget({ maxUnavailable: '34%' }));
       await session.snapshot('two owners');

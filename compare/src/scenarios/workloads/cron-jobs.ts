@@ -10,9 +10,9 @@ const webCronJob = 'cronjobs/web';
 /**
  * Schedules the CronJob for the first day of `month`, and backdates its last run so that a run is due now.
  */
-async function makeDue(session: Session, month: number, sinceYear = 2020): Promise<void> {
+async function makeDue(session: Session, month: number, lastRunYear = 2020): Promise<void> {
   await setSpec(session, webCronJob, { suspend: true, schedule: `0 0 1 ${month} *` });
-  await session.patch(`${webCronJob}/status`, { status: { lastScheduleTime: `${sinceYear}-01-01T00:00:00Z` } });
+  await session.patch(`${webCronJob}/status`, { status: { lastScheduleTime: `${lastRunYear}-01-01T00:00:00Z` } });
   await setSpec(session, webCronJob, { suspend: false });
 }
 

@@ -2,7 +2,7 @@
 // The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makeDaemonSet, labels, template } from './manifests.js';
+import { makeDaemonSet, labels, makeTemplate } from './manifests.js';
 import { untilCount, exitPod, makeReady, untilStatus, setImage, setSpec } from './steps.js';
 
 const webDaemonSet = 'daemonsets/web';
@@ -29,7 +29,7 @@ export const daemonSetScenarios: readonly Scenario[] = [
       const affinity = {
         nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } },
       };
-      await startDaemonSet(session, { template: template('web:1', { hostNetwork: true, tolerations, affinity }) });
+      await startDaemonSet(session, { template: makeTemplate('web:1', { hostNetwork: true, tolerations, affinity }) });
       await session.snapshot('ready');
       await session.kubectl('get daemonsets,controllerrevisions -o wide');
       await session.kubectl('describe daemonset web');
@@ -98,13 +98,13 @@ export const daemonSetScenarios: readonly Scenario[] = [
     covers: ['daemonset'],
     exclusive: true,
     run: async (session) => {
-      const taint = (effect: string) => ({ spec: { taints: [{ key: 'dedicated', effect }] } });
+      const taintPatch = (effect: string) => ({ spec: { taints: [{ key: 'dedicated', effect }] } });
       await session.kubelet.addNode('a', { metadata: { labels } });
       await session.kubelet.addNode('b');
-      await startDaemonSet(session, { template: template('web:1', { nodeSelector: labels }) });
+      await startDaemonSet(session, { template: makeTemplate('web:1', { nodeSelector: labels }) });
       await session.patch('nodes/b', { metadata: { labels }, spec: { unschedulable: true } });
       await untilStatus(session, webDaemonSet, { numberAvailable: 2 });
-      await session.patch('nodes/a', taint('NoSchedule'));
+      await session.patch('nodes/a', taintPatch('NoSchedule'));
       await session.settle();
       await setSpec(session, webDaemonSet, { revisionHistoryLimit: 5 });
       await session.snapshot('misscheduled');

@@ -2,7 +2,7 @@
 // The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makeDeployment, labels, makeReplicaSet, serviceAccount, template } from './manifests.js';
+import { makeDeployment, labels, makeReplicaSet, serviceAccount, makeTemplate } from './manifests.js';
 import { untilCondition, untilCount, makeReady, untilStatus, waitForRunningPod, setImage, setSpec } from './steps.js';
 
 const webDeployment = 'deployments/web';
@@ -11,7 +11,7 @@ const rollingUpdateSpec = (maxSurge: number | string, maxUnavailable: number | s
 });
 
 async function startDeployment(session: Session, replicas: number, spec: object = {}): Promise<void> {
-  await session.create(makeDeployment({ replicas, template: template('unready:1'), ...spec }));
+  await session.create(makeDeployment({ replicas, template: makeTemplate('unready:1'), ...spec }));
   await makeReady(session, replicas);
   await untilStatus(session, webDeployment, { availableReplicas: replicas });
 }
@@ -21,7 +21,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-create',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(makeDeployment({ replicas: 2, template: template('unready') }));
+      await session.create(makeDeployment({ replicas: 2, template: makeTemplate('unready') }));
       await untilStatus(session, webDeployment, { replicas: 2 });
       await session.snapshot('unready');
       await makeReady(session, 2);
@@ -135,7 +135,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-born-paused',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(makeDeployment({ paused: true, template: template('unready') }));
+      await session.create(makeDeployment({ paused: true, template: makeTemplate('unready') }));
       await session.snapshot('paused');
       await setSpec(session, webDeployment, { paused: false });
       await session.snapshot('resumed');
@@ -183,7 +183,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-deadline',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(makeDeployment({ progressDeadlineSeconds: 3, template: template('unready') }));
+      await session.create(makeDeployment({ progressDeadlineSeconds: 3, template: makeTemplate('unready') }));
       await untilCondition(session, webDeployment, 'ProgressDeadlineExceeded');
       await session.snapshot('late');
       await session.kubectl('rollout status deployment/web');
@@ -223,7 +223,7 @@ export const deploymentScenarios: readonly Scenario[] = [
     name: 'deployment-no-account',
     covers: ['deployment', 'replicaset'],
     run: async (session) => {
-      await session.create(makeDeployment({ template: template('unready', { serviceAccountName: 'late' }) }));
+      await session.create(makeDeployment({ template: makeTemplate('unready', { serviceAccountName: 'late' }) }));
       await untilCondition(session, webDeployment, 'ReplicaFailure');
       await session.snapshot('refused');
       await session.create(serviceAccount('late'));
@@ -240,7 +240,7 @@ export const deploymentScenarios: readonly Scenario[] = [
       await session.create(makeDeployment());
       await session.snapshot('adopted as the current set');
       await session.create(
-        makeReplicaSet({ replicas: 0, template: template('web:0') }, { name: 'older', labels }),
+        makeReplicaSet({ replicas: 0, template: makeTemplate('web:0') }, { name: 'older', labels }),
       );
       await session.snapshot('adopted as an old set');
       await session.patch('replicasets/older', { metadata: { labels: null } });

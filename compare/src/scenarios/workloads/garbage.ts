@@ -2,7 +2,7 @@
 // are compared.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makeConfigMap, makeDeployment, template } from './manifests.js';
+import { makeConfigMap, makeDeployment, makeTemplate } from './manifests.js';
 import { untilCount, makeReady, ownerReferenceTo } from './steps.js';
 
 const withFinalizer = { finalizers: ['example.com/keep'] };
@@ -23,7 +23,7 @@ export const garbageCollectionScenarios: readonly Scenario[] = [
     name: 'garbage-foreground',
     covers: ['garbage-collector'],
     run: async (session) => {
-      await session.create(makeDeployment({ template: template('unready') }));
+      await session.create(makeDeployment({ template: makeTemplate('unready') }));
       await makeReady(session);
       await session.kubelet.holdTermination(true);
       await session.delete('deployments/web', foregroundDeletion);
@@ -37,11 +37,11 @@ export const garbageCollectionScenarios: readonly Scenario[] = [
     name: 'garbage-orphan',
     covers: ['garbage-collector'],
     run: async (session) => {
-      await session.create(makeDeployment({ template: template('unready') }));
+      await session.create(makeDeployment({ template: makeTemplate('unready') }));
       await makeReady(session);
       await session.kubectl('delete deployment web --cascade=orphan');
       await session.snapshot('orphaned');
-      await session.create(makeDeployment({ template: template('unready') }));
+      await session.create(makeDeployment({ template: makeTemplate('unready') }));
       await session.snapshot('adopted');
       await session.kubectl('delete deployment web');
       await untilCount(session, 'pods', 0);

@@ -3,12 +3,12 @@
 export const labels = { app: 'web' };
 const selector = { matchLabels: labels };
 
-export function template(image = 'web:1', spec: object = {}) {
+export function makeTemplate(image = 'web:1', spec: object = {}) {
   return { metadata: { labels }, spec: { containers: [{ name: 'main', image }], ...spec } };
 }
 
 export function makeJobTemplate(image = 'web:1', spec: object = {}) {
-  return template(image, { restartPolicy: 'Never', ...spec });
+  return makeTemplate(image, { restartPolicy: 'Never', ...spec });
 }
 
 function manifestBuilder(apiVersion: string, kind: string, defaults: object) {
@@ -20,11 +20,11 @@ function manifestBuilder(apiVersion: string, kind: string, defaults: object) {
   });
 }
 
-const selectorAndTemplate = { selector, template: template() };
+const selectorAndTemplate = { selector, template: makeTemplate() };
 export const makeDeployment = manifestBuilder('apps/v1', 'Deployment', selectorAndTemplate);
 export const makeReplicaSet = manifestBuilder('apps/v1', 'ReplicaSet', selectorAndTemplate);
-export const makeReplicationController = manifestBuilder('v1', 'ReplicationController', { template: template() });
-export const statefulSet = manifestBuilder('apps/v1', 'StatefulSet', { ...selectorAndTemplate, serviceName: 'web' });
+export const makeReplicationController = manifestBuilder('v1', 'ReplicationController', { template: makeTemplate() });
+export const makeStatefulSet = manifestBuilder('apps/v1', 'StatefulSet', { ...selectorAndTemplate, serviceName: 'web' });
 export const makeDaemonSet = manifestBuilder('apps/v1', 'DaemonSet', selectorAndTemplate);
 export const makeJob = manifestBuilder('batch/v1', 'Job', { template: makeJobTemplate() });
 export const makeBudget = manifestBuilder('policy/v1', 'PodDisruptionBudget', { selector });
@@ -43,7 +43,7 @@ export function makePod(name: string, image = 'web:1', metadata: object = {}) {
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { name, labels, ...metadata },
-    spec: template(image).spec,
+    spec: makeTemplate(image).spec,
   };
 }
 

@@ -1,6 +1,6 @@
 // A fake metrics adapter for the HorizontalPodAutoscaler comparison scenarios.
 
-import { send, serve } from '@kubelab/e2e/https-server';
+import { sendResponse, serveHttps } from '@kubelab/e2e/https-server';
 import type { Session } from '../../contract.js';
 import { createCa } from '../authority.js';
 import { untilCondition } from './steps.js';
@@ -36,11 +36,11 @@ async function buildResponse(session: Session, { pathname, searchParams }: URL):
   return { apiVersion, kind, items };
 }
 
-/** Serves the three metrics APIs on the loopback interface while `use` runs. */
-export async function withMetrics(session: Session, use: () => Promise<void>): Promise<void> {
-  const server = await serve(await createCa('metrics'), async (_body, response, request) => {
+/** Serves the three metrics APIs on the loopback interface while `action` runs. */
+export async function withMetrics(session: Session, action: () => Promise<void>): Promise<void> {
+  const server = await serveHttps(await createCa('metrics'), async (_body, response, request) => {
     const body = await buildResponse(session, new URL(request.url ?? '', 'https://metrics'));
-    send(response, body, body === undefined ? 404 : 200);
+    sendResponse(response, body, body === undefined ? 404 : 200);
   });
   const service = { namespace: session.namespace, name: 'metrics', port: server.port };
   try {
@@ -68,7 +68,7 @@ export async function withMetrics(session: Session, use: () => Promise<void>): P
       });
       await untilCondition(session, `apiservices/${name}`, 'Passed');
     }
-    await use();
+    await action();
   } finally {
     for (const { group, version } of metricsApis) await session.delete(`apiservices/${version}.${group}`);
     server.stop();

@@ -2,7 +2,7 @@
 // are compared. The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario } from '../../contract.js';
-import { labels, makePod, makeReplicaSet, makeReplicationController, template } from './manifests.js';
+import { labels, makePod, makeReplicaSet, makeReplicationController, makeTemplate } from './manifests.js';
 import { untilCondition, untilCount, exitPod, untilStatus, waitForRunningPod, setSpec } from './steps.js';
 
 const webReplicaSet = 'replicasets/web';
@@ -29,7 +29,7 @@ export const replicaSetScenarios: readonly Scenario[] = [
       await session.create(makePod('stray'), makePod('ended', 'succeeded'));
       await session.settle();
       await session.create(
-        makeReplicaSet({ template: { ...template(), metadata: { labels: { ...labels, tier: 'a' } } } }),
+        makeReplicaSet({ template: { ...makeTemplate(), metadata: { labels: { ...labels, tier: 'a' } } } }),
       );
       await session.snapshot('adopted');
       await session.patch('pods/stray', { metadata: { labels: { app: 'debug' } } });
@@ -70,13 +70,13 @@ export const replicaSetScenarios: readonly Scenario[] = [
     covers: ['replicaset'],
     run: async (session) => {
       await session.create(
-        makeReplicaSet({ replicas: 28, template: template('web:1', { schedulerName: 'none' }) }),
+        makeReplicaSet({ replicas: 28, template: makeTemplate('web:1', { schedulerName: 'none' }) }),
       );
       await untilStatus(session, webReplicaSet, { replicas: 28 });
       await session.snapshot('combined and limited');
       await setSpec(session, webReplicaSet, {
         replicas: 29,
-        template: template('web:1', { serviceAccountName: 'none' }),
+        template: makeTemplate('web:1', { serviceAccountName: 'none' }),
       });
       await untilCondition(session, webReplicaSet, 'ReplicaFailure');
       await session.snapshot('a warning after the limit');

@@ -2,14 +2,14 @@
 // The fake kubelet keeps a pod unready or pending if its image has that name.
 
 import type { Scenario, Session } from '../../contract.js';
-import { makePod, serviceAccount, statefulSet, template } from './manifests.js';
+import { makePod, serviceAccount, makeStatefulSet, makeTemplate } from './manifests.js';
 import { untilCount, makeReady, untilStatus, setImage, setSpec } from './steps.js';
 
 const webStatefulSet = 'statefulsets/web';
 const parallelPolicy = { podManagementPolicy: 'Parallel' };
 /** The pods set nodeName to bypass the scheduler, so that they run although their PVCs stay unbound. */
 const specWithPvcs = {
-  template: template('web:1', { nodeName: 'node-0', volumes: [{ name: 'cache', emptyDir: {} }] }),
+  template: makeTemplate('web:1', { nodeName: 'node-0', volumes: [{ name: 'cache', emptyDir: {} }] }),
   volumeClaimTemplates: [
     {
       metadata: { name: 'data', labels: { tier: 'a' } },
@@ -25,7 +25,7 @@ const specWithPvcs = {
 const ignoreFailedBinding = { nondeterministic: ['Event:FailedBinding'] };
 
 async function startStatefulSet(session: Session, replicas: number, spec: object = {}): Promise<void> {
-  await session.create(statefulSet({ replicas, ...spec }));
+  await session.create(makeStatefulSet({ replicas, ...spec }));
   await untilStatus(session, webStatefulSet, { availableReplicas: replicas });
 }
 
@@ -34,7 +34,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     name: 'statefulset-order',
     covers: ['statefulset'],
     run: async (session) => {
-      await session.create(statefulSet({ replicas: 3, template: template('unready') }));
+      await session.create(makeStatefulSet({ replicas: 3, template: makeTemplate('unready') }));
       await session.snapshot('the first pod');
       await makeReady(session, 3);
       await session.snapshot('ready');
@@ -109,7 +109,7 @@ export const statefulSetScenarios: readonly Scenario[] = [
     run: async (session) => {
       await session.kubectl(
         'apply -f -',
-        JSON.stringify(statefulSet({ replicas: 0, revisionHistoryLimit: 1 })),
+        JSON.stringify(makeStatefulSet({ replicas: 0, revisionHistoryLimit: 1 })),
       );
       for (const image of ['web:2', 'web:3', 'web:2']) await setImage(session, webStatefulSet, image);
       await session.snapshot('two revisions');
@@ -180,10 +180,10 @@ export const statefulSetScenarios: readonly Scenario[] = [
     covers: ['statefulset'],
     run: async (session) => {
       await session.create(
-        statefulSet({
+        makeStatefulSet({
           replicas: 2,
           minReadySeconds: 500,
-          template: template('web:1', { serviceAccountName: 'late' }),
+          template: makeTemplate('web:1', { serviceAccountName: 'late' }),
         }),
       );
       await session.snapshot('refused');

@@ -74,12 +74,12 @@ export async function exitPod(session: Session, exitCode: number, index?: number
 
 /** Makes unready pods ready, one at a time, so that a rollout has the same steps in every run. */
 export async function makeReady(session: Session, podCount = 1): Promise<void> {
-  const unready = async () =>
+  const findUnreadyPod = async () =>
     (await listRunningPods(session)).find(({ status }) => status?.containerStatuses?.[0]?.ready !== true);
   for (let readyCount = 0; readyCount < podCount; readyCount += 1) {
-    await session.until('a pod is unready', unready);
+    await session.until('a pod is unready', findUnreadyPod);
     await session.settle();
-    await session.kubelet.setPod((await unready())?.metadata.name ?? 'none', 'ready');
+    await session.kubelet.setPod((await findUnreadyPod())?.metadata.name ?? 'none', 'ready');
   }
   await session.settle();
 }

@@ -45,7 +45,7 @@ export const clusterRole: BuiltInKind = {
   validator: roleValidator,
 };
 
-function subjectNames(kind: string) {
+function subjectNamesCell(kind: string) {
   return ({ subjects }: ClusterRoleBinding) => {
     const subjectsOfKind = (subjects ?? []).filter((subject) => subject.kind === kind);
     return subjectsOfKind
@@ -60,9 +60,9 @@ const roleBindingColumns = [
   nameColumn,
   column<ClusterRoleBinding>('Role', ({ roleRef }) => `${roleRef.kind}/${roleRef.name}`),
   ageColumn,
-  column<ClusterRoleBinding>('Users', subjectNames('User'), wide),
-  column<ClusterRoleBinding>('Groups', subjectNames('Group'), wide),
-  column<ClusterRoleBinding>('ServiceAccounts', subjectNames('ServiceAccount'), wide),
+  column<ClusterRoleBinding>('Users', subjectNamesCell('User'), wide),
+  column<ClusterRoleBinding>('Groups', subjectNamesCell('Group'), wide),
+  column<ClusterRoleBinding>('ServiceAccounts', subjectNamesCell('ServiceAccount'), wide),
 ];
 
 export const roleBinding: BuiltInKind = {

@@ -7,7 +7,7 @@ import type {
   ValidatingAdmissionPolicy,
   ValidatingAdmissionPolicyBinding,
 } from '../generated/types.js';
-import { ageColumn, column, integerType, nameColumn, unset } from '../printing/column.js';
+import { ageColumn, column, integerType, nameColumn, unsetText } from '../printing/column.js';
 import {
   mutatingBindingValidator,
   mutatingPolicyValidator,
@@ -19,7 +19,7 @@ import type { BuiltInKind } from './contract.js';
 
 function paramKindOf({ spec }: ValidatingAdmissionPolicy | MutatingAdmissionPolicy): string {
   const { apiVersion, kind } = spec?.paramKind ?? {};
-  return kind === undefined ? unset : `${apiVersion ?? ''}/${kind}`;
+  return kind === undefined ? unsetText : `${apiVersion ?? ''}/${kind}`;
 }
 
 function countMutations({ spec }: MutatingAdmissionPolicy): number {
@@ -46,7 +46,7 @@ const policyBindingColumns = [
   column<ValidatingAdmissionPolicyBinding>('PolicyName', ({ spec }) => spec?.policyName ?? ''),
   column<ValidatingAdmissionPolicyBinding>('ParamRef', ({ spec }) => {
     const { namespace, name } = spec?.paramRef ?? {};
-    if (spec?.paramRef === undefined) return unset;
+    if (spec?.paramRef === undefined) return unsetText;
     return `${namespace ?? '*'}/${name ?? '*'}`;
   }),
   ageColumn,

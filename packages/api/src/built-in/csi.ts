@@ -1,7 +1,7 @@
 // The API behavior and `kubectl get` columns of the Container Storage Interface (CSI) kinds.
 
 import type { CSIDriver, CSINode, VolumeAttachment } from '../generated/types.js';
-import { ageColumn, booleanType, column, nameColumn, unset } from '../printing/column.js';
+import { ageColumn, booleanType, column, nameColumn, unsetText } from '../printing/column.js';
 import {
   attachmentValidator,
   capacityValidator,
@@ -23,7 +23,7 @@ export const csiDriver: BuiltInKind = {
     column<CSIDriver>('StorageCapacity', ({ spec }) => spec?.storageCapacity ?? false, booleanType),
     column<CSIDriver>('TokenRequests', ({ spec }) => {
       const audiences = (spec?.tokenRequests ?? []).map(({ audience }) => audience);
-      return audiences.length === 0 ? unset : audiences.join(',');
+      return audiences.length === 0 ? unsetText : audiences.join(',');
     }),
     column<CSIDriver>('RequiresRepublish', ({ spec }) => spec?.requiresRepublish ?? false, booleanType),
     column<CSIDriver>('Modes', ({ spec }) => {

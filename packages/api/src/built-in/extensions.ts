@@ -25,7 +25,7 @@ function definitionColumn(
   return column(name, cell, { feature: 'DefinitionColumns', ...overrides });
 }
 
-function servedVersions({ spec }: CustomResourceDefinition): string {
+function formatServedVersions({ spec }: CustomResourceDefinition): string {
   const versionNames = spec.versions
     .filter(({ served }) => served)
     .map(({ name, storage }) => (storage ? `${name}(storage)` : name));
@@ -48,7 +48,7 @@ export const customResourceDefinition: BuiltInKind = {
   columns: [
     nameColumn,
     definitionColumn('Scope', ({ spec }) => spec.scope),
-    definitionColumn('Versions', servedVersions),
+    definitionColumn('Versions', formatServedVersions),
     createdColumn,
     definitionColumn('Group', ({ spec }) => spec.group, wide),
     definitionColumn('Kind', ({ spec }) => spec.names.kind, wide),

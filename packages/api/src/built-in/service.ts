@@ -2,9 +2,9 @@
 
 import type { EndpointSlice, Endpoints, Service } from '../generated/types.js';
 import { ageColumn, column, nameColumn, noneText, selectorText, wide } from '../printing/column.js';
-import { endpointsValidator, sliceValidator } from '../validate/network/endpoints.js';
+import { endpointsValidator, endpointSliceValidator } from '../validate/network/endpoints.js';
 import { serviceValidator } from '../validate/network/service.js';
-import { endpointsWarner, serviceWarner, sliceWarner } from '../warnings/network.js';
+import { endpointsWarner, serviceWarner, endpointSliceWarner } from '../warnings/network.js';
 import type { BuiltInKind } from './contract.js';
 
 function externalIp({ spec, status }: Service): string {
@@ -73,11 +73,11 @@ export const endpoints: BuiltInKind = {
   columns: [nameColumn, column<Endpoints>('Endpoints', endpointsText), ageColumn],
 };
 
-function sliceEndpoints({ endpoints = [] }: EndpointSlice): string {
+function formatSliceEndpoints({ endpoints = [] }: EndpointSlice): string {
   return abbreviateList(endpoints.flatMap(({ addresses }) => addresses)) || '<unset>';
 }
 
-function slicePorts({ ports = [] }: EndpointSlice): string {
+function formatSlicePorts({ ports = [] }: EndpointSlice): string {
   return abbreviateList(ports.map(({ port, name }) => String(port ?? name ?? '*'))) || '<unset>';
 }
 
@@ -85,13 +85,13 @@ export const endpointSlice: BuiltInKind = {
   apiVersion: 'discovery.k8s.io/v1',
   kind: 'EndpointSlice',
   hasGeneration: true,
-  validator: sliceValidator,
-  warner: sliceWarner,
+  validator: endpointSliceValidator,
+  warner: endpointSliceWarner,
   columns: [
     nameColumn,
     column<EndpointSlice>('AddressType', ({ addressType }) => addressType),
-    column<EndpointSlice>('Ports', slicePorts),
-    column<EndpointSlice>('Endpoints', sliceEndpoints),
+    column<EndpointSlice>('Ports', formatSlicePorts),
+    column<EndpointSlice>('Endpoints', formatSliceEndpoints),
     ageColumn,
   ],
 };

@@ -6,7 +6,7 @@ import type {
   StorageClass,
   VolumeAttributesClass,
 } from '../generated/types.js';
-import { ageColumn, column, nameColumn, unset, wide } from '../printing/column.js';
+import { ageColumn, column, nameColumn, unsetText, wide } from '../printing/column.js';
 import { pvcValidator } from '../validate/storage/claim.js';
 import { attributesClassValidator, storageClassValidator } from '../validate/storage/drivers.js';
 import { volumeValidator } from '../validate/storage/volume.js';
@@ -24,7 +24,7 @@ const modeAbbreviations: Readonly<Record<string, string>> = {
 function formatAccessModes(modes: readonly string[] | undefined): string {
   return Object.entries(modeAbbreviations)
     .filter(([mode]) => modes?.includes(mode) === true)
-    .map(([, short]) => short)
+    .map(([, abbreviation]) => abbreviation)
     .join(',');
 }
 
@@ -51,10 +51,10 @@ export const persistentVolume: BuiltInKind = {
       spec?.claimRef === undefined ? '' : `${spec.claimRef.namespace ?? ''}/${spec.claimRef.name ?? ''}`,
     ),
     column<PersistentVolume>('StorageClass', storageClassOf),
-    column<PersistentVolume>('VolumeAttributesClass', ({ spec }) => spec?.volumeAttributesClassName ?? unset),
+    column<PersistentVolume>('VolumeAttributesClass', ({ spec }) => spec?.volumeAttributesClassName ?? unsetText),
     column<PersistentVolume>('Reason', ({ status }) => status?.reason ?? ''),
     ageColumn,
-    column<PersistentVolume>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unset, wide),
+    column<PersistentVolume>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unsetText, wide),
   ],
 };
 
@@ -82,10 +82,10 @@ export const persistentVolumeClaim: BuiltInKind = {
     column<PersistentVolumeClaim>('StorageClass', storageClassOf),
     column<PersistentVolumeClaim>(
       'VolumeAttributesClass',
-      ({ spec }) => spec?.volumeAttributesClassName ?? unset,
+      ({ spec }) => spec?.volumeAttributesClassName ?? unsetText,
     ),
     ageColumn,
-    column<PersistentVolumeClaim>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unset, wide),
+    column<PersistentVolumeClaim>('VolumeMode', ({ spec }) => spec?.volumeMode ?? unsetText, wide),
   ],
 };
 
@@ -107,7 +107,7 @@ export const storageClass: BuiltInKind = {
     ),
     column<StorageClass>('Provisioner', ({ provisioner }) => provisioner),
     column<StorageClass>('ReclaimPolicy', ({ reclaimPolicy }) => reclaimPolicy ?? 'Delete'),
-    column<StorageClass>('VolumeBindingMode', ({ volumeBindingMode }) => volumeBindingMode ?? unset),
+    column<StorageClass>('VolumeBindingMode', ({ volumeBindingMode }) => volumeBindingMode ?? unsetText),
     column<StorageClass>('AllowVolumeExpansion', ({ allowVolumeExpansion }) => allowVolumeExpansion ?? false),
     ageColumn,
   ],

@@ -107,9 +107,9 @@ class Checker {
       case 'const':
         return constantType(expr.value);
       case 'ident':
-        return this.#resolveName(expr, expr.name) ?? this.#undeclared(expr.at, expr.name);
+        return this.#resolveName(expr, expr.name) ?? this.#reportUndeclared(expr.at, expr.name);
       case 'select':
-        return this.#select(expr);
+        return this.#checkSelect(expr);
       case 'call':
         return this.#checkCall(expr);
       case 'list':
@@ -125,7 +125,7 @@ class Checker {
         );
       }
       case 'struct':
-        return this.#struct(expr);
+        return this.#checkStruct(expr);
       case 'fold':
         return this.#checkFold(expr);
       default:
@@ -133,14 +133,14 @@ class Checker {
     }
   }
 
-  #undeclared(at: number, name: string): Type {
+  #reportUndeclared(at: number, name: string): Type {
     return this.#report(at, `undeclared reference to '${name}' (in container '')`);
   }
 
   /** Returns undefined if there is no variable or type with the name. */
-  #resolveName(expr: Expr, written: string): Type | undefined {
-    const name = written.replace(/^\./, '');
-    const local = this.#locals.findLast(([localName]) => localName === written);
+  #resolveName(expr: Expr, writtenName: string): Type | undefined {
+    const name = writtenName.replace(/^\./, '');
+    const local = this.#locals.findLast(([localName]) => localName === writtenName);
     if (local !== undefined) return local[1];
     const variable = this.#declarations.variables.get(name);
     if (variable !== undefined) this.variables.add(name);
@@ -150,7 +150,7 @@ class Checker {
     return found;
   }
 
-  #select(expr: Select): Type {
+  #checkSelect(expr: Select): Type {
     const name = qualifiedName(expr);
     const isLocal = this.#locals.some(([localName]) => localName === name?.split('.')[0]);
     const namedType = name === undefined || isLocal ? undefined : this.#resolveName(expr, name);
@@ -206,7 +206,7 @@ class Checker {
 
   #resolveOverload(expr: Expr, name: string, argTypes: readonly Type[], isMember: boolean): Type {
     const candidates = this.#declarations.functions.get(name);
-    if (candidates === undefined) return this.#undeclared(expr.at, name);
+    if (candidates === undefined) return this.#reportUndeclared(expr.at, name);
     const matchingOverloads: Overload[] = [];
     let result: Type | undefined;
     for (const overload of candidates) {
@@ -246,9 +246,9 @@ class Checker {
     return commonType ?? this.bindings.newTypeParameter();
   }
 
-  #struct({ at, name, fields }: Expr & { readonly node: 'struct' }): Type {
+  #checkStruct({ at, name, fields }: Expr & { readonly node: 'struct' }): Type {
     const type = this.#declarations.structOf(name);
-    if (type === undefined) return this.#undeclared(at, name);
+    if (type === undefined) return this.#reportUndeclared(at, name);
     for (const { field, value, at: position, isOptional: isOptionalField } of fields) {
       const valueType = this.typeOf(value);
       const actualType = isOptionalField && isOptional(valueType) ? (valueType.params[0] ?? types.dyn) : valueType;

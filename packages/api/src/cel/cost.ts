@@ -1,7 +1,7 @@
 // Cost rules for CEL functions. Each rule gives an estimate at compile time and the actual cost at run time.
 
 import { isOptional, type Type } from './types.js';
-import { isList, MapValue, sizeOf, type Value, visit } from './values.js';
+import { isList, MapValue, sizeOf, type Value, countVisitedValues } from './values.js';
 
 /** A cost or size that is only known to lie between two limits. Costs are in the units of cel-go. */
 export interface Range {
@@ -27,7 +27,7 @@ export const union = (a: Range, b: Range): Range => ({
   min: Math.min(a.min, b.min),
   max: Math.max(a.max, b.max),
 });
-export const scaled = ({ min, max }: Range, factor: number): Range => ({
+export const scaleRange = ({ min, max }: Range, factor: number): Range => ({
   min: saturate(Math.ceil(min * factor)),
   max: saturate(Math.ceil(max * factor)),
 });
@@ -70,7 +70,7 @@ export function stringScanCost(passCount = 1, keepsSize = false): CostRule {
   return {
     actual: (args) => Math.ceil(valueSizeAt(args, 0) * passCount * costPerCharacter),
     estimate: (args) => ({
-      cost: scaled(sizeAt(args, 0), passCount * costPerCharacter),
+      cost: scaleRange(sizeAt(args, 0), passCount * costPerCharacter),
       ...(keepsSize ? { size: sizeAt(args, 0) } : {}),
     }),
   };
@@ -87,13 +87,13 @@ export const parsingCost: CostRule = {
 
 export const prefixCost: CostRule = {
   actual: (args) => readCost(valueSizeAt(args, 0)),
-  estimate: (args) => ({ cost: scaled(sizeAt(args, 1), costPerCharacter) }),
+  estimate: (args) => ({ cost: scaleRange(sizeAt(args, 1), costPerCharacter) }),
 };
 
 export const containsCost: CostRule = {
   actual: (args) => readCost(valueSizeAt(args, 0)) * readCost(valueSizeAt(args, 1)),
   estimate: (args) => ({
-    cost: product(scaled(sizeAt(args, 0), costPerCharacter), scaled(sizeAt(args, 1), costPerCharacter)),
+    cost: product(scaleRange(sizeAt(args, 0), costPerCharacter), scaleRange(sizeAt(args, 1), costPerCharacter)),
   }),
 };
 
@@ -108,9 +108,9 @@ export function patternCost(patternSize?: (args: readonly Value[]) => number): C
     actual: (args) =>
       matchCost(valueSizeAt(args, patternSize ? 1 : 0), patternSize?.(args) ?? valueSizeAt(args, 1)),
     estimate: (args) => {
-      const text = scaled(sum(sizeAt(args, patternSize ? 1 : 0), exactRange(1)), costPerCharacter);
+      const text = scaleRange(sum(sizeAt(args, patternSize ? 1 : 0), exactRange(1)), costPerCharacter);
       const pattern = patternSize === undefined ? sizeAt(args, 1) : exactRange(60);
-      return { cost: product(text, scaled(pattern, costPerPatternCharacter)) };
+      return { cost: product(text, scaleRange(pattern, costPerPatternCharacter)) };
     },
   };
 }
@@ -129,7 +129,7 @@ export const comparisonCost: CostRule = {
     // Addresses and quantities have no size that a schema could limit.
     if (args.some(({ type }) => type.kind === 'opaque' && !isOptional(type))) return { cost: exactRange(1) };
     const max = Math.min(sizeAt(args, 0).max, sizeAt(args, 1).max);
-    return { cost: scaled({ min: max > 0 ? 1 : 0, max }, costPerCharacter) };
+    return { cost: scaleRange({ min: max > 0 ? 1 : 0, max }, costPerCharacter) };
   },
 };
 
@@ -147,7 +147,7 @@ export const concatenationCost: CostRule = {
   },
   estimate: (args) => {
     const size = sum(sizeAt(args, 0), sizeAt(args, 1));
-    return { cost: args[0]?.type.kind === 'list' ? exactRange(1) : scaled(size, costPerCharacter), size };
+    return { cost: args[0]?.type.kind === 'list' ? exactRange(1) : scaleRange(size, costPerCharacter), size };
   },
 };
 
@@ -158,7 +158,7 @@ export const membershipCost: CostRule = {
 
 /** The cost of visiting everything in a value. */
 function traversalCost(value: Value): number {
-  visit(1);
+  countVisitedValues(1);
   if (typeof value === 'string' || value instanceof Uint8Array)
     return Math.floor(sizeOf(value) * costPerCharacter);
   if (isList(value)) return value.reduce<number>((total, element) => total + traversalCost(element), 0);
@@ -172,10 +172,10 @@ export const listCost: CostRule = {
   actual: ([list = null]) => traversalCost(list),
   estimate: (args) => {
     const [list] = args;
-    if (list?.type.kind !== 'list') return { cost: scaled(sizeAt(args, 0), costPerCharacter) };
+    if (list?.type.kind !== 'list') return { cost: scaleRange(sizeAt(args, 0), costPerCharacter) };
     const kind = list.type.params[0]?.kind;
     const isText = kind === 'string' || kind === 'bytes';
-    const itemCost = isText ? sum(exactRange(1), scaled(list.itemSize, costPerCharacter)) : exactRange(1);
+    const itemCost = isText ? sum(exactRange(1), scaleRange(list.itemSize, costPerCharacter)) : exactRange(1);
     return { cost: product(list.size, itemCost) };
   },
 };
@@ -184,7 +184,7 @@ export const listCost: CostRule = {
 export const pairwiseCost = (factor: number): CostRule => ({
   actual: (args) => valueSizeAt(args, 0) * valueSizeAt(args, 1) * factor + 1,
   estimate: (args) => ({
-    cost: sum(scaled(product(sizeAt(args, 0), sizeAt(args, 1)), factor), exactRange(1)),
+    cost: sum(scaleRange(product(sizeAt(args, 0), sizeAt(args, 1)), factor), exactRange(1)),
   }),
 });
 
@@ -193,17 +193,17 @@ export const joinCost: CostRule = {
   estimate: (args) => {
     const [list] = args;
     const count = sizeAt(args, 0);
-    const separators = { min: Math.max(0, count.min - 1), max: Math.max(0, count.max - 1) };
+    const separatorCount = { min: Math.max(0, count.min - 1), max: Math.max(0, count.max - 1) };
     const itemsSize = product(count, list?.itemSize ?? unknownSize);
-    const size = args.length < 2 ? itemsSize : sum(itemsSize, product(sizeAt(args, 1), separators));
-    return { cost: scaled(size, costPerCharacter), size };
+    const size = args.length < 2 ? itemsSize : sum(itemsSize, product(sizeAt(args, 1), separatorCount));
+    return { cost: scaleRange(size, costPerCharacter), size };
   },
 };
 
 export const splitCost: CostRule = {
   actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * costPerCharacter),
   estimate: (args) => ({
-    cost: scaled(sizeAt(args, 0), 2 * costPerCharacter),
+    cost: scaleRange(sizeAt(args, 0), 2 * costPerCharacter),
     size: { min: 0, max: sizeAt(args, 0).max },
   }),
 };
@@ -215,35 +215,35 @@ export const splitCost: CostRule = {
 export const replaceCost: CostRule = {
   actual: (args) => Math.ceil(valueSizeAt(args, 0) * 2 * costPerCharacter),
   estimate: (args) => {
-    const [text, searchSize, to] = [sizeAt(args, 0), sizeAt(args, 1), sizeAt(args, 2)];
+    const [text, searchSize, replacementSize] = [sizeAt(args, 0), sizeAt(args, 1), sizeAt(args, 2)];
     const max =
       searchSize.min === 0
         ? { count: saturate(text.max + 1), kept: text.max }
-        : to.max <= searchSize.min
+        : replacementSize.max <= searchSize.min
           ? { count: 0, kept: text.max }
           : { count: Math.ceil(text.max / searchSize.min), kept: 0 };
     const min =
       searchSize.max === 0
         ? { count: text.min + 1, kept: text.min }
-        : searchSize.max <= to.min
+        : searchSize.max <= replacementSize.min
           ? { count: 0, kept: text.min }
           : { count: Math.ceil(text.min / searchSize.max), kept: 0 };
     const size = {
-      min: saturate(min.count * to.min + min.kept),
-      max: saturate(max.count * to.max + max.kept),
+      min: saturate(min.count * replacementSize.min + min.kept),
+      max: saturate(max.count * replacementSize.max + max.kept),
     };
-    return { cost: scaled(text, 2 * costPerCharacter), size };
+    return { cost: scaleRange(text, 2 * costPerCharacter), size };
   },
 };
 
 /** For conversions between strings and bytes. A character has up to four bytes. */
-export const encodingCost = (shrink: number, growthFactor: number): CostRule => ({
+export const encodingCost = (shrinkFactor: number, growthFactor: number): CostRule => ({
   actual: (args) => readCost(valueSizeAt(args, 0)),
   estimate: (args) => {
     const size = sizeAt(args, 0);
     return {
-      cost: scaled(size, costPerCharacter),
-      size: { min: Math.floor(size.min / shrink), max: saturate(size.max * growthFactor) },
+      cost: scaleRange(size, costPerCharacter),
+      size: { min: Math.floor(size.min / shrinkFactor), max: saturate(size.max * growthFactor) },
     };
   },
 });

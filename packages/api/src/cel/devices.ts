@@ -39,8 +39,8 @@ export function selectsDevice(selector: CelProgram, driver: string, device: Devi
     attributes: groupByDomain(driver, device.attributes ?? {}, attributeValue),
     capacity: groupByDomain(driver, device.capacity ?? {}, ({ value }) => new Quantity(value)),
   });
-  const variable = new EntryMap(entries, typeName);
-  const result = selector.evaluate(() => variable, { limit: costMax });
+  const deviceValue = new EntryMap(entries, typeName);
+  const result = selector.evaluate(() => deviceValue, { limit: costMax });
   if (typeof result === 'boolean') return result;
   throw new EvaluationError(`CEL result of type ${typeNameOf(result)} could not be converted to bool`);
 }
@@ -64,10 +64,10 @@ class DomainMap extends EntryMap {
 function groupByDomain<T>(driver: string, values: Readonly<Record<string, T>>, convert: (value: T) => Value) {
   const domains = new Map<string, EntryMap>();
   for (const [name, value] of Object.entries(values)) {
-    const slash = name.indexOf('/');
-    const domain = slash < 0 ? driver : name.slice(0, slash);
+    const slashIndex = name.indexOf('/');
+    const domain = slashIndex < 0 ? driver : name.slice(0, slashIndex);
     const domainValues = domains.get(domain) ?? new EntryMap();
-    domainValues.set(name.slice(slash + 1), convert(value));
+    domainValues.set(name.slice(slashIndex + 1), convert(value));
     domains.set(domain, domainValues);
   }
   return new DomainMap(domains);

@@ -12,11 +12,11 @@ interface Estimate {
   /** Sizes of the keys (or indices) and values of a list or map. */
   readonly entries?: EntrySizes | undefined;
   /** Set if the expression reads a field, or an element of a list or map. */
-  readonly source?: Source | undefined;
+  readonly source?: SchemaType | undefined;
 }
 
 /** The declared type of a field, whose schema may limit the size. */
-type Source = Type | 'undeclared';
+type SchemaType = Type | 'undeclared';
 
 interface EntrySizes {
   readonly key: Range;
@@ -44,11 +44,11 @@ class Estimator {
    * Caches the subexpressions that a macro uses several times. The variables in scope are the same each time.
    */
   readonly #cache = new Map<Expr, Estimate>();
-  readonly #self: Source;
+  readonly #selfType: SchemaType;
 
   constructor(checkedExpr: CheckedExpr) {
     this.#checkedExpr = checkedExpr;
-    this.#self = checkedExpr.variableType('self') ?? 'undeclared';
+    this.#selfType = checkedExpr.variableType('self') ?? 'undeclared';
   }
 
   estimate(expr: Expr): Estimate {
@@ -72,8 +72,8 @@ class Estimator {
    * as `(has(self.a) ? self.a : [])`, therefore gets the type of `self`. Some real rules, for example in
    * Istio's CRDs, only stay within the cost limit because of this quirk.
    */
-  #childType(parentType: Source | undefined, selectChild: (type: Type) => Type | undefined): Source {
-    if (parentType === undefined) return this.#self;
+  #childType(parentType: SchemaType | undefined, selectChild: (type: Type) => Type | undefined): SchemaType {
+    if (parentType === undefined) return this.#selfType;
     return parentType === 'undeclared' ? parentType : (selectChild(parentType) ?? 'undeclared');
   }
 
@@ -104,7 +104,7 @@ class Estimator {
         return {
           cost: sum(creationCost.list, ...items.map(({ cost }) => cost)),
           size: exactRange(items.length),
-          entries: { key: exactRange(1), value: unionOf(items) },
+          entries: { key: exactRange(1), value: unionOfSizes(items) },
         };
       }
       case 'map': {
@@ -113,7 +113,7 @@ class Estimator {
         return {
           cost: sum(creationCost.map, ...[...keys, ...values].map(({ cost }) => cost)),
           size: exactRange(keys.length),
-          entries: { key: unionOf(keys), value: unionOf(values) },
+          entries: { key: unionOfSizes(keys), value: unionOfSizes(values) },
         };
       }
       case 'struct':
@@ -136,7 +136,7 @@ class Estimator {
     const isVariable = variable !== undefined && this.#checkedExpr.variables.has(variable);
     // The name of a type, as in `type(self) == string`, is a path with one segment, so Kubernetes gives it
     // the type of `self`.
-    return { cost: accessCost, source: isVariable ? this.#checkedExpr.typeOf(expr) : this.#self };
+    return { cost: accessCost, source: isVariable ? this.#checkedExpr.typeOf(expr) : this.#selfType };
   }
 
   #estimateCall(expr: Call): Estimate {
@@ -146,22 +146,22 @@ class Estimator {
     const argExprs = isMember ? [target, ...args] : args;
     const estimates = argExprs.map((arg) => this.estimate(arg));
     const [first, second, third] = estimates;
-    const total = sum(...estimates.map(({ cost }) => cost));
-    if (name === 'dyn' && first !== undefined) return { ...first, cost: sum(accessCost, total) };
+    const argsCost = sum(...estimates.map(({ cost }) => cost));
+    if (name === 'dyn' && first !== undefined) return { ...first, cost: sum(accessCost, argsCost) };
     if ((name === '_&&_' || name === '_||_') && first !== undefined)
-      return { cost: { min: first.cost.min, max: total.max } };
+      return { cost: { min: first.cost.min, max: argsCost.max } };
     if (name === '_?_:_' && first !== undefined && second !== undefined && third !== undefined)
       return {
         cost: sum(first.cost, union(second.cost, third.cost)),
         size: union(second.size ?? unknownSize, third.size ?? unknownSize),
         entries: unionEntries(second.entries, third.entries),
       };
-    if (overloads.length === 0) return { cost: sum(accessCost, total) };
+    if (overloads.length === 0) return { cost: sum(accessCost, argsCost) };
     const operands = estimates.map((estimate, index) => this.#toOperand(argExprs[index], estimate));
     const overloadEstimates = overloads.map(({ cost }) => cost.estimate(operands));
     const sizes = overloadEstimates.flatMap(({ size }) => size ?? []);
     const callEstimate = {
-      cost: sum(total, overloadEstimates.map(({ cost }) => cost).reduce(union)),
+      cost: sum(argsCost, overloadEstimates.map(({ cost }) => cost).reduce(union)),
       size: sizes.length === 0 ? undefined : sizes.reduce(union),
     };
     if (name === '_[_]')
@@ -220,7 +220,7 @@ function isBinding({ range, condition, accumulator }: Fold): boolean {
   );
 }
 
-function sizeFor(type: Source | undefined): Range | undefined {
+function sizeFor(type: SchemaType | undefined): Range | undefined {
   return type === undefined || type === 'undeclared' ? undefined : { min: 0, max: type.sizeMax ?? 0 };
 }
 
@@ -232,7 +232,7 @@ function keyOf(type: Type): Type | undefined {
   return type.kind === 'map' ? type.params[0] : undefined;
 }
 
-function unionOf(items: readonly Estimate[]): Range {
+function unionOfSizes(items: readonly Estimate[]): Range {
   return items.length === 0 ? zero : items.map(({ size }) => size ?? unknownSize).reduce(union);
 }
 

@@ -27,13 +27,13 @@ export class BudgetError extends Error {
 
 /** The state of one evaluation. */
 export class Evaluation {
-  readonly variables: (name: string) => Value | undefined;
+  readonly resolveVariable: (name: string) => Value | undefined;
   readonly locals: Value[] = [];
   readonly #costLimit: number;
   cost = 0;
 
   constructor(variables: (name: string) => Value | undefined, costLimit: number) {
-    this.variables = variables;
+    this.resolveVariable = variables;
     this.#costLimit = costLimit;
   }
 
@@ -82,7 +82,7 @@ class Planner {
       case 'ident':
         return this.#planIdentifier(expr, expr.name);
       case 'select':
-        return this.#select(expr);
+        return this.#planSelect(expr);
       case 'call':
         return this.#planCall(expr);
       case 'list':
@@ -90,7 +90,7 @@ class Planner {
       case 'map':
         return this.#planMap(expr);
       case 'struct':
-        return this.#struct(expr);
+        return this.#planStruct(expr);
       case 'fold':
         return this.#planFold(expr);
       default:
@@ -98,8 +98,8 @@ class Planner {
     }
   }
 
-  #planIdentifier(expr: Expr, written: string): Evaluator {
-    const slot = this.#localNames.lastIndexOf(written);
+  #planIdentifier(expr: Expr, sourceName: string): Evaluator {
+    const slot = this.#localNames.lastIndexOf(sourceName);
     if (slot >= 0)
       return (evaluation) => {
         evaluation.charge(1);
@@ -107,20 +107,20 @@ class Planner {
         if (value instanceof Failure) throw value.error;
         return value;
       };
-    const name = this.#checkedExpr.nameOf(expr) ?? written;
+    const name = this.#checkedExpr.nameOf(expr) ?? sourceName;
     if (!this.#checkedExpr.variables.has(name)) {
       const type = new TypeValue(name);
       return () => type;
     }
     return (evaluation) => {
       evaluation.charge(1);
-      const value = evaluation.variables(name);
+      const value = evaluation.resolveVariable(name);
       if (value === undefined) throw new EvaluationError(`no such attribute(s): ${name}`);
       return value;
     };
   }
 
-  #select(expr: Select): Evaluator {
+  #planSelect(expr: Select): Evaluator {
     const { operand, field, isPresenceTest } = expr;
     if (this.#checkedExpr.nameOf(expr) !== undefined) return this.#planIdentifier(expr, '');
     const evaluateOperand = this.evaluatorFor(operand);
@@ -211,7 +211,7 @@ class Planner {
     };
   }
 
-  #struct({ name, fields }: Expr & { readonly node: 'struct' }): Evaluator {
+  #planStruct({ name, fields }: Expr & { readonly node: 'struct' }): Evaluator {
     const evaluators = fields.map(({ field, value, isOptional }) => ({
       field,
       step: this.evaluatorFor(value),
@@ -328,11 +328,11 @@ function planLogicalOperator(left: Evaluator, right: Evaluator, shortCircuitValu
   };
 }
 
-function planConditional(condition: Evaluator, yes: Evaluator, whenFalse: Evaluator): Evaluator {
+function planConditional(condition: Evaluator, whenTrue: Evaluator, whenFalse: Evaluator): Evaluator {
   return (evaluation) => {
     const value = condition(evaluation);
     if (typeof value !== 'boolean') throw noOverloadError();
-    return value ? yes(evaluation) : whenFalse(evaluation);
+    return value ? whenTrue(evaluation) : whenFalse(evaluation);
   };
 }
 

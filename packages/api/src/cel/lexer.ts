@@ -20,7 +20,7 @@ export class SyntaxProblem extends Error implements Problem {
   }
 }
 
-const space = /(?:[\s\f]+|\/\/[^\n]*)+/y;
+const whitespacePattern = /(?:[\s\f]+|\/\/[^\n]*)+/y;
 const identifierPattern = /[A-Za-z_]\w*/y;
 const quotedNamePattern = /`([\w.\-/ ]+)`/y;
 const numberPattern =
@@ -38,7 +38,7 @@ const stringPattern = new RegExp(
     .join('|'),
   'y',
 );
-const symbol = /==|!=|<=|>=|&&|\|\||[[\]{}().,?:+\-*/%<>!]/y;
+const symbolPattern = /==|!=|<=|>=|&&|\|\||[[\]{}().,?:+\-*/%<>!]/y;
 const intMax = 2n ** 63n;
 
 /** Splits an expression into tokens. The last one has the type `end`. */
@@ -52,7 +52,7 @@ export function tokenize(source: string): Token[] {
     return tokenMatch;
   };
   for (;;) {
-    consume(space);
+    consume(whitespacePattern);
     const start = at;
     if (at >= source.length) return [...tokens, { type: 'end', text: '<EOF>', at }];
     const stringMatch = consume(stringPattern);
@@ -63,13 +63,13 @@ export function tokenize(source: string): Token[] {
       tokens.push({ type: 'literal', text: stringMatch[0], at: start, value });
     } else if (numberMatch !== null)
       tokens.push({ type: 'literal', text: numberMatch[0], at: start, value: decodeNumberLiteral(numberMatch[0], start) });
-    else tokens.push(wordOrSymbol(consume, start, source));
+    else tokens.push(readWordOrSymbol(consume, start, source));
   }
 }
 
 const keywordLiterals: Readonly<Record<string, Value>> = { true: true, false: false, null: null };
 
-function wordOrSymbol(consume: (pattern: RegExp) => RegExpExecArray | null, at: number, source: string): Token {
+function readWordOrSymbol(consume: (pattern: RegExp) => RegExpExecArray | null, at: number, source: string): Token {
   const word = consume(identifierPattern);
   if (word !== null) {
     const [name] = word;
@@ -79,16 +79,16 @@ function wordOrSymbol(consume: (pattern: RegExp) => RegExpExecArray | null, at: 
   }
   const quotedName = consume(quotedNamePattern);
   if (quotedName !== null) return { type: 'quoted', text: quotedName[1] ?? '', at };
-  const tokenMatch = consume(symbol);
+  const tokenMatch = consume(symbolPattern);
   if (tokenMatch !== null) return { type: 'symbol', text: tokenMatch[0], at };
   const character = String.fromCodePoint(source.codePointAt(at) ?? 0);
   throw new SyntaxProblem(at, `Syntax error: token recognition error at: '${character}'`);
 }
 
-function decodeNumberLiteral(written: string, at: number): Value {
-  if (/^0[xX]/.test(written) || !/[.eE]/.test(written)) {
-    const isUint = /[uU]$/.test(written);
-    const value = BigInt(isUint ? written.slice(0, -1) : written);
+function decodeNumberLiteral(literalText: string, at: number): Value {
+  if (/^0[xX]/.test(literalText) || !/[.eE]/.test(literalText)) {
+    const isUint = /[uU]$/.test(literalText);
+    const value = BigInt(isUint ? literalText.slice(0, -1) : literalText);
     if (isUint) {
       if (value >= 2n * intMax) throw new SyntaxProblem(at, 'Syntax error: invalid uint literal');
       return new Uint(value);
@@ -97,7 +97,7 @@ function decodeNumberLiteral(written: string, at: number): Value {
     if (value > intMax) throw new SyntaxProblem(at, 'Syntax error: invalid int literal');
     return value;
   }
-  return Number(written);
+  return Number(literalText);
 }
 
 const simpleEscapes: Readonly<Record<string, string>> = {
@@ -124,7 +124,7 @@ function decodeStringLiteral(prefix: string, body: string, at: number): Value {
   const pieces: (string | number)[] = [];
   const piecePattern =
     /\\(?:x([0-9a-fA-F]{2})|X([0-9a-fA-F]{2})|u([0-9a-fA-F]{4})|U([0-9a-fA-F]{8})|([0-3][0-7]{2})|(.))|[^\\]+/gs;
-  for (const [whole, x, upperX, u, upperU, octal, simple] of body.matchAll(piecePattern)) {
+  for (const [matchedText, x, upperX, u, upperU, octal, escapeLetter] of body.matchAll(piecePattern)) {
     const hexDigits = x ?? upperX ?? u ?? upperU;
     const codePoint =
       hexDigits === undefined
@@ -137,11 +137,11 @@ function decodeStringLiteral(prefix: string, body: string, at: number): Value {
       if (!isByte && (isBytes || codePoint > 0x10ffff || (codePoint >= 0xd800 && codePoint <= 0xdfff)))
         throw new SyntaxProblem(at, 'Syntax error: invalid unicode code point');
       pieces.push(isBytes ? codePoint : String.fromCodePoint(codePoint));
-    } else if (simple !== undefined) {
-      const character = simpleEscapes[simple];
+    } else if (escapeLetter !== undefined) {
+      const character = simpleEscapes[escapeLetter];
       if (character === undefined) throw new SyntaxProblem(at, 'Syntax error: unable to unescape string');
       pieces.push(character);
-    } else pieces.push(whole);
+    } else pieces.push(matchedText);
   }
   if (!isBytes) return pieces.join('');
   return new Uint8Array(

@@ -82,7 +82,7 @@ function expandBind({ at: position, args }: MacroCall): Expr {
   });
 }
 
-function variableOf(arg: Expr | undefined, position: number): string {
+function variableNameOf(arg: Expr | undefined, position: number): string {
   if (arg?.node !== 'ident') throw new SyntaxProblem(arg?.at ?? position, 'argument must be a simple name');
   return arg.name;
 }
@@ -95,8 +95,8 @@ function splitArguments(
   { at: position, args, target }: MacroCall & { readonly target: Expr },
   hasTwoVariables: boolean,
 ) {
-  const variable = variableOf(args[0], position);
-  const variable2 = hasTwoVariables ? variableOf(args[1], position) : undefined;
+  const variable = variableNameOf(args[0], position);
+  const variable2 = hasTwoVariables ? variableNameOf(args[1], position) : undefined;
   if (variable === variable2)
     throw new SyntaxProblem(args[1]?.at ?? position, `duplicate variable name: ${variable}`);
   const bodyArgs = args.slice(hasTwoVariables ? 2 : 1);
@@ -149,7 +149,7 @@ const expandExistsOne =
 type NodeFactory = ReturnType<typeof createNodeFactory>;
 
 /** Builds a list or map. `addElement` returns the accumulator with one more element. */
-const transform =
+const createTransformExpander =
   (
     hasTwoVariables: boolean,
     init: (make: NodeFactory) => Expr,
@@ -167,13 +167,13 @@ const transform =
   };
 
 const append = (make: NodeFactory, body: Expr) => make.call('_+_', make.result, make.list(body));
-const transformList = (hasTwoVariables: boolean) => transform(hasTwoVariables, (make) => make.list(), append);
-const transformMap = transform(
+const transformList = (hasTwoVariables: boolean) => createTransformExpander(hasTwoVariables, (make) => make.list(), append);
+const transformMap = createTransformExpander(
   true,
   (make) => make.emptyMap,
   (make, body, variable) => make.call('cel.@mapInsert', make.result, make.ident(variable), body),
 );
-const transformMapEntry = transform(
+const transformMapEntry = createTransformExpander(
   true,
   (make) => make.emptyMap,
   (make, body) => make.call('cel.@mapInsert', make.result, body),

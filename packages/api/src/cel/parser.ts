@@ -31,7 +31,7 @@ export function parse(source: string): Expr {
       message: `expression code point size exceeds limit: size: ${length}, limit ${sourceLengthMax}`,
     });
   try {
-    return new Parser(tokenize(source)).whole();
+    return new Parser(tokenize(source)).parseAll();
   } catch (error) {
     if (error instanceof SyntaxProblem) throw toCompileError(error);
     throw error;
@@ -47,12 +47,12 @@ class Parser {
     this.#tokens = tokens;
   }
 
-  whole(): Expr {
+  parseAll(): Expr {
     const expr = this.#parseExpr();
     const { type, text, at } = this.#token;
     if (type === 'end') return expr;
-    const sort = (this.#tokens[this.#tokenIndex + 1]?.type ?? 'end') === 'end' ? 'extraneous' : 'mismatched';
-    throw new SyntaxProblem(at, `Syntax error: ${sort} input '${text}' expecting <EOF>`);
+    const problemKind = (this.#tokens[this.#tokenIndex + 1]?.type ?? 'end') === 'end' ? 'extraneous' : 'mismatched';
+    throw new SyntaxProblem(at, `Syntax error: ${problemKind} input '${text}' expecting <EOF>`);
   }
 
   get #token(): Token {
@@ -115,16 +115,16 @@ class Parser {
   }
 
   #parseRelation(): Expr {
-    let left = this.#sum();
+    let left = this.#parseSum();
     while (this.#token.type === 'symbol' && relationalOperators.has(this.#token.text)) {
       const { text, at } = this.#take();
-      left = callNode(at, text === 'in' ? '@in' : `_${text}_`, left, this.#sum());
+      left = callNode(at, text === 'in' ? '@in' : `_${text}_`, left, this.#parseSum());
     }
     return left;
   }
 
-  #sum(): Expr {
-    return this.#parseBinary(['+', '-'], () => this.#parseBinary(['*', '/', '%'], () => this.#unary()));
+  #parseSum(): Expr {
+    return this.#parseBinary(['+', '-'], () => this.#parseBinary(['*', '/', '%'], () => this.#parseUnary()));
   }
 
   #parseBinary(symbols: readonly string[], parseOperand: () => Expr): Expr {
@@ -136,7 +136,7 @@ class Parser {
     return left;
   }
 
-  #unary(): Expr {
+  #parseUnary(): Expr {
     const firstToken = this.#token;
     if (!this.#isAtSymbol('!') && !this.#isAtSymbol('-')) return this.#parseMember(this.#parsePrimary());
     const nextToken = this.#tokens[this.#tokenIndex + 1];
@@ -148,7 +148,7 @@ class Parser {
     }
     let operatorCount = 0;
     while (this.#accept(firstToken.text) !== undefined) operatorCount += 1;
-    const operand = this.#isAtSymbol('!') || this.#isAtSymbol('-') ? this.#unary() : this.#parseMember(this.#parsePrimary());
+    const operand = this.#isAtSymbol('!') || this.#isAtSymbol('-') ? this.#parseUnary() : this.#parseMember(this.#parsePrimary());
     if (operatorCount % 2 === 0) return operand;
     return callNode(firstToken.at, firstToken.text === '!' ? '!_' : '-_', operand);
   }
@@ -175,7 +175,7 @@ class Parser {
         expr = callNode(at, name, expr, this.#parseExpr());
         this.#expect(']');
       } else if (this.#isAtSymbol('{') && qualifiedName(expr) !== undefined)
-        expr = this.#struct(qualifiedName(expr) ?? '');
+        expr = this.#parseStruct(qualifiedName(expr) ?? '');
       else return expr;
     }
   }
@@ -246,7 +246,7 @@ class Parser {
     return items;
   }
 
-  #struct(name: string): Expr {
+  #parseStruct(name: string): Expr {
     const { at } = this.#expect('{');
     const fields = this.#parseItems('}', (): FieldInitializer => {
       const isOptional = this.#accept('?') !== undefined;

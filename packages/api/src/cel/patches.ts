@@ -1,6 +1,6 @@
 import { declare, type Library } from './functions.js';
 import { type Field, structOf, type Type, types } from './types.js';
-import { EntryMap, isList, type Value, visit } from './values.js';
+import { EntryMap, isList, type Value, countVisitedValues } from './values.js';
 
 /**
  * Types and functions of mutations in a MutatingAdmissionPolicy
@@ -39,11 +39,11 @@ export const patchLibrary: Library = [
  */
 export function findTypeNameErrors(value: Value, fieldPath?: string): string[] {
   if (isList(value)) {
-    visit(value.length);
+    countVisitedValues(value.length);
     return value.flatMap((item) => findTypeNameErrors(item, fieldPath));
   }
   if (!(value instanceof EntryMap)) return [];
-  visit(value.size);
+  countVisitedValues(value.size);
   const isMap = value.typeName === 'map';
   const isPatch = value.typeName === jsonPatchType.name;
   const expectedName = fieldPath ?? value.typeName;

@@ -9,7 +9,7 @@ import {
   typeNameOf,
   Uint,
   type Value,
-  visit,
+  countVisitedValues,
 } from './values.js';
 
 /**
@@ -24,25 +24,25 @@ export function toJson(value: Value): unknown {
   }
   if (typeof value === 'string') {
     // Each character counts toward the size limit, because a list can refer to one long string many times.
-    visit(value.length);
+    countVisitedValues(value.length);
     return value;
   }
   // Integers that a number does not hold exactly remain bigints, as in parsed JSON.
   if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? Number(value) : value;
   if (value instanceof Uint) return toJson(value.value);
   if (value instanceof Uint8Array) {
-    visit(value.length);
+    countVisitedValues(value.length);
     return Buffer.from(value).toString('base64');
   }
   if (value instanceof Timestamp) return formatTimestamp(value);
   if (value instanceof Duration) return formatDuration(value);
   if (isList(value)) {
-    visit(value.length);
+    countVisitedValues(value.length);
     return value.map(toJson);
   }
   if (!(value instanceof MapValue))
     throw new EvaluationError(`a value of the type ${typeNameOf(value)} cannot be converted to JSON`);
-  visit(value.size);
+  countVisitedValues(value.size);
   return Object.fromEntries(
     [...value.keys()].map((key) => {
       if (typeof key !== 'string')

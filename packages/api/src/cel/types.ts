@@ -91,8 +91,8 @@ export function parseType(text: string): Type {
   if (name === 'type') return typeOf(params[0] ?? types.dyn);
   if (name === 'optional') return optionalOf(params[0] ?? types.dyn);
   if (/^[A-Z]$/.test(name)) return typeParameter(name);
-  const simple = Object.entries(types).find(([builtInName]) => builtInName === name);
-  return simple === undefined ? opaqueType(name, ...params) : simple[1];
+  const builtInEntry = Object.entries(types).find(([builtInName]) => builtInName === name);
+  return builtInEntry === undefined ? opaqueType(name, ...params) : builtInEntry[1];
 }
 
 /** Splits at the commas that are not within `<>`. */
@@ -130,13 +130,13 @@ export function formatType({ kind, name, params, isNullable }: Type): string {
   }
 }
 
-export function sameType(a: Type, b: Type): boolean {
+export function isSameType(a: Type, b: Type): boolean {
   return (
     a === b ||
     (a.kind === b.kind &&
       a.name === b.name &&
       (a.isNullable ?? false) === (b.isNullable ?? false) &&
       a.params.length === b.params.length &&
-      a.params.every((param, at) => sameType(param, b.params[at] ?? types.error)))
+      a.params.every((param, at) => isSameType(param, b.params[at] ?? types.error)))
   );
 }

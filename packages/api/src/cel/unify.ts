@@ -1,6 +1,6 @@
-import { listOf, mapOf, opaqueType, sameType, type Type, typeOf, types } from './types.js';
+import { listOf, mapOf, opaqueType, isSameType, type Type, typeOf, types } from './types.js';
 
-const wildcards = new Set(['dyn', 'error']);
+const wildcardKinds = new Set(['dyn', 'error']);
 /** Kinds whose values may always be null. */
 const nullableKinds = new Set(['opaque', 'struct', 'timestamp', 'duration']);
 
@@ -51,11 +51,11 @@ export class TypeBindings {
   #isAssignable(actual: Type, expected: Type): boolean {
     if (expected.kind === 'param') {
       const wasBound = this.#findBinding(expected) !== undefined;
-      if (this.#substitute(actual, expected)) return true;
+      if (this.#tryBind(actual, expected)) return true;
       if (wasBound) return false;
     }
-    if (actual.kind === 'param') return this.#substitute(expected, actual);
-    if (wildcards.has(actual.kind) || wildcards.has(expected.kind)) return true;
+    if (actual.kind === 'param') return this.#tryBind(expected, actual);
+    if (wildcardKinds.has(actual.kind) || wildcardKinds.has(expected.kind)) return true;
     if (actual.kind === 'null') return isNullable(expected);
     if (expected.kind === 'null') return isNullable(actual);
     if (actual.kind !== expected.kind) return false;
@@ -66,15 +66,15 @@ export class TypeBindings {
   /**
    * Binds the parameter to `type`. If the parameter is already bound, the more general of the two types wins.
    */
-  #substitute(type: Type, parameter: Type): boolean {
-    if (sameType(type, parameter)) return true;
+  #tryBind(type: Type, parameter: Type): boolean {
+    if (isSameType(type, parameter)) return true;
     const boundType = this.#findBinding(parameter);
     if (boundType === undefined) {
       if (this.#refersTo(type, parameter)) return false;
       this.#bindings.set(parameter.name, type);
       return true;
     }
-    if (sameType(type, boundType)) return true;
+    if (isSameType(type, boundType)) return true;
     if (!this.#isAssignable(type, boundType)) return false;
     const generalType = mostGeneral(type, boundType);
     if (!this.#refersTo(generalType, parameter)) this.#bindings.set(parameter.name, generalType);

@@ -198,7 +198,7 @@ const unorderedLists = new WeakMap<readonly Value[], readonly string[]>();
  * list.
  */
 function identityOf(item: Value, keys: readonly string[]): string {
-  visit(1);
+  countVisitedValues(1);
   if (isList(item)) return `[${item.map((inner) => identityOf(inner, []))}]`;
   if (item instanceof JsonMap && keys.length > 0) return jsonText(keys.map((key) => item.property(key)));
   if (!(item instanceof MapValue)) return jsonText(unwrapUint(item));
@@ -294,7 +294,7 @@ export function resetVisitedValues(): void {
   visitsRemaining = visitedValuesMax;
 }
 
-export function visit(count: number): void {
+export function countVisitedValues(count: number): void {
   visitsRemaining -= count;
   if (visitsRemaining < 0) throw new EvaluationError(`values with more than ${visitedValuesMax} parts`);
 }
@@ -308,7 +308,7 @@ export function isEqual(a: Value, b: Value): boolean {
   if (a === b) return true;
   if (isList(a)) {
     if (!isList(b) || a.length !== b.length) return false;
-    visit(1);
+    countVisitedValues(1);
     if (a.every((element, at) => isEqual(element, b[at] ?? null))) return true;
     const keys = unorderedLists.get(a);
     if (keys === undefined) return false;
@@ -328,7 +328,7 @@ export function isEqual(a: Value, b: Value): boolean {
 }
 
 function isEqualMap(a: MapValue, b: MapValue): boolean {
-  visit(1);
+  countVisitedValues(1);
   if (a.size !== b.size) return false;
   for (const key of a.keys()) {
     const [value, other] = [a.get(key), b.get(key)];
@@ -393,9 +393,9 @@ export function durationOf(nanos: bigint): Duration {
 
 /** Formats a duration in seconds, as `string(duration)` does. */
 export function formatDuration({ nanos }: Duration): string {
-  const size = nanos < 0n ? -nanos : nanos;
-  const fraction = (size % nanosPerSecond).toString().padStart(9, '0').replace(/0+$/, '');
-  return `${nanos < 0n ? '-' : ''}${size / nanosPerSecond}${fraction === '' ? '' : `.${fraction}`}s`;
+  const absoluteNanos = nanos < 0n ? -nanos : nanos;
+  const fraction = (absoluteNanos % nanosPerSecond).toString().padStart(9, '0').replace(/0+$/, '');
+  return `${nanos < 0n ? '-' : ''}${absoluteNanos / nanosPerSecond}${fraction === '' ? '' : `.${fraction}`}s`;
 }
 
 const timestampMin = -62_135_596_800n * nanosPerSecond;
@@ -419,7 +419,7 @@ export function parseTimestamp(text: string): Timestamp {
 
 export function formatTimestamp({ nanos }: Timestamp): string {
   const fraction = (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond).toString().padStart(9, '0').replace(/0+$/, '');
-  const whole = (nanos - (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond)) / 1_000_000n;
-  const text = new Date(Number(whole)).toISOString().replace('.000Z', '');
+  const truncatedMs = (nanos - (((nanos % nanosPerSecond) + nanosPerSecond) % nanosPerSecond)) / 1_000_000n;
+  const text = new Date(Number(truncatedMs)).toISOString().replace('.000Z', '');
   return `${text}${fraction === '' ? '' : `.${fraction}`}Z`;
 }

@@ -42,7 +42,7 @@ export class MismatchError extends Error {
   readonly #actualType: string;
   readonly #path: string[] = [];
   #expectedType: string;
-  #struct = '';
+  #structName = '';
 
   constructor(type: FieldType, value: unknown) {
     super('a value has the wrong type');
@@ -54,7 +54,7 @@ export class MismatchError extends Error {
 
   addField(typeName: string, field: Field): void {
     if (this.#path.unshift(field.name) > 1) return;
-    this.#struct = typeName.slice(typeName.lastIndexOf('.') + 1);
+    this.#structName = typeName.slice(typeName.lastIndexOf('.') + 1);
     const entry = namedGoTypes[shortType(typeName)]
       ?.split(' ')
       .find((text) => text.startsWith(`${field.name}=`));
@@ -65,14 +65,14 @@ export class MismatchError extends Error {
   }
 
   get text(): string {
-    const target = this.#struct === '' ? 'value' : `struct field ${this.#struct}.${this.#path.join('.')}`;
+    const target = this.#structName === '' ? 'value' : `struct field ${this.#structName}.${this.#path.join('.')}`;
     return `json: cannot unmarshal ${this.#actualType} into Go ${target} of type ${this.#expectedType}`;
   }
 }
 
 export function base64Error(text: string): string {
-  const wrong = text.search(/[^A-Za-z0-9+/\r\n]/);
-  return `illegal base64 data at input byte ${wrong >= 0 ? wrong : text.length - (text.length % 4)}`;
+  const invalidIndex = text.search(/[^A-Za-z0-9+/\r\n]/);
+  return `illegal base64 data at input byte ${invalidIndex >= 0 ? invalidIndex : text.length - (text.length % 4)}`;
 }
 
 const quantityPattern = '^([+-]?[0-9.]+)([eEinumkKMGTP]*[-+]?[0-9]*)$';

@@ -35,8 +35,8 @@ function formatHunk(changes: readonly Span[], oldLines: readonly string[], newLi
   const prefixLines = (prefix: string, lines: readonly string[]) => lines.map((line) => `${prefix}${line}\n`).join('');
   const { oldFrom = 0, newFrom = 0 } = changes[0] ?? {};
   const { oldTo = 0, newTo = 0 } = changes.at(-1) ?? {};
-  const [leadingCount, trail] = [Math.min(contextLines, oldFrom), Math.min(contextLines, oldLines.length - oldTo)];
-  const formatRange = (from: number, to: number) => `${from - leadingCount + 1},${to - from + leadingCount + trail}`;
+  const [leadingCount, trailingCount] = [Math.min(contextLines, oldFrom), Math.min(contextLines, oldLines.length - oldTo)];
+  const formatRange = (from: number, to: number) => `${from - leadingCount + 1},${to - from + leadingCount + trailingCount}`;
   let text = `@@ -${formatRange(oldFrom, oldTo)} +${formatRange(newFrom, newTo)} @@\n`;
   let at = oldFrom - leadingCount;
   for (const change of changes) {
@@ -45,7 +45,7 @@ function formatHunk(changes: readonly Span[], oldLines: readonly string[], newLi
     text += prefixLines('+', newLines.slice(change.newFrom, change.newTo));
     at = change.oldTo;
   }
-  return text + prefixLines(' ', oldLines.slice(at, at + trail));
+  return text + prefixLines(' ', oldLines.slice(at, at + trailingCount));
 }
 
 function changedSpans(oldLines: readonly string[], newLines: readonly string[]): Span[] {

@@ -5,8 +5,8 @@ const shortEscapes: Readonly<Record<string, string>> = { '\x07': '\\a', '\v': '\
 /** Quotes a text like Go's `%q`, which makes invisible characters visible. */
 export function goQuote(text: string): string {
   const escaped = text.replace(/["\\]|[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, (character) => {
-    const short = shortEscapes[character] ?? JSON.stringify(character).slice(1, -1);
-    if (/^\\.$/.test(short)) return short;
+    const shortEscape = shortEscapes[character] ?? JSON.stringify(character).slice(1, -1);
+    if (/^\\.$/.test(shortEscape)) return shortEscape;
     const code = character.codePointAt(0) ?? 0;
     const [letter, digitCount] = code < 0x80 ? ['x', 2] : code < 0x10000 ? ['u', 4] : ['U', 8];
     return `\\${letter}${code.toString(16).padStart(digitCount, '0')}`;

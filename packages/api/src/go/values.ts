@@ -9,7 +9,7 @@ import { type FieldType, objectType, type ScalarType } from '../schema.js';
  * of Go's fields, and with zero values. `{"Type":"Recreate","RollingUpdate":null}` is an example.
  */
 
-const zeros: Readonly<Record<string, unknown>> = { '?': null, '"': '', '0': 0, '!': false };
+const zeroValueByMark: Readonly<Record<string, unknown>> = { '?': null, '"': '', '0': 0, '!': false };
 const zeroScalars: Partial<Record<ScalarType, unknown>> = {
   string: '',
   boolean: false,
@@ -35,10 +35,10 @@ export function toGoValue(type: FieldType | undefined, value: unknown): unknown 
 /** Returns the value of a field that is not set. */
 export function unsetGoValue(typeName: string, name: string): unknown {
   const field = goType(typeName).fields.get(name);
-  return field?.omitsZero || field?.unset === 'zero' ? zeroOf(field.type) : null;
+  return field?.omitsZero || field?.unset === 'zero' ? zeroValueOf(field.type) : null;
 }
 
-function zeroOf(type: FieldType | undefined): unknown {
+function zeroValueOf(type: FieldType | undefined): unknown {
   if (type?.is === 'object') return toGoStruct(type.name, {});
   return type?.is === 'scalar' ? (zeroScalars[type.scalar] ?? null) : null;
 }
@@ -50,23 +50,23 @@ function zeroOf(type: FieldType | undefined): unknown {
 export function toGoStruct(typeName: string, object: JsonObject, layout = shortType(typeName)): JsonObject {
   const fields = internalGoFields[layout];
   if (fields === undefined) return object;
-  const source = layout === 'core.v1.PodSpec' ? withInternalContext(object) : object;
+  const source = layout === 'core.v1.PodSpec' ? withInternalSecurityContext(object) : object;
   const struct: JsonObject = {};
   for (const field of fields.split(' ')) {
     const [name = '', jsonName = name.charAt(0).toLowerCase() + name.slice(1)] = field.slice(1).split('=');
     const type = objectType(typeName).get(jsonName)?.type;
     // The first character of an entry says how an unset field is printed: `-` omits it, `+` prints the zero
-    // value of its type, and the other marks are in `zeros`.
+    // value of its type, and the other marks are in `zeroValueByMark`.
     const [mark, value] = [field.charAt(0), source[jsonName]];
     if (name === 'ObjectMeta') Object.assign(struct, toGoValue(type, value));
     else if (value !== undefined) struct[name] = toGoValue(type, value);
-    else if (mark !== '-') struct[name] = mark === '+' ? zeroOf(type) : zeros[mark];
+    else if (mark !== '-') struct[name] = mark === '+' ? zeroValueOf(type) : zeroValueByMark[mark];
   }
   return struct;
 }
 
 /** In Kubernetes' internal types, fields such as hostNetwork are part of the pod's security context. */
-function withInternalContext(spec: JsonObject): JsonObject {
+function withInternalSecurityContext(spec: JsonObject): JsonObject {
   const { hostNetwork, hostPID, hostIPC, hostUsers, shareProcessNamespace } = spec;
   const namespaces = { hostNetwork, hostPID, hostIPC, hostUsers, shareProcessNamespace };
   return { ...spec, securityContext: Object.assign(namespaces, spec.securityContext) };

@@ -3,7 +3,7 @@
  * a JavaScript number holds only 53 bits, so larger integers become bigints. JSON without a long run of
  * digits takes the fast path, plain JSON.parse.
  */
-const tokens = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+const stringOrNumberPattern = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 /**
  * Prefix of the strings that temporarily replace bigints. A real string that starts with this character is
  * escaped by doubling it.
@@ -38,7 +38,7 @@ export function parseExact(text: string): unknown {
   const value: unknown = JSON.parse(text);
   if (!hasLongNumber(text)) return value;
   let hasBigint = false;
-  const markedJson = text.replace(tokens, (token) => {
+  const markedJson = text.replace(stringOrNumberPattern, (token) => {
     if (token.startsWith('"')) return token.startsWith(escapedMarker) ? escapedMarker + token.slice(1) : token;
     const integer = parseExactNumber(token);
     if (typeof integer !== 'bigint') return token;
@@ -85,7 +85,7 @@ export function jsonText(value: unknown, indent?: number): string {
     },
     indent,
   );
-  return markedJson.replace(tokens, (token, at: number) => {
+  return markedJson.replace(stringOrNumberPattern, (token, at: number) => {
     const isKey = markedJson.charAt(at + token.length) === ':';
     if (isKey || !token.startsWith(escapedMarker)) return token;
     const afterMarker = token.slice(escapedMarker.length);

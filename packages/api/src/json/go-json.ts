@@ -20,7 +20,7 @@ export function goJson(value: unknown, indent = ''): string {
 
 /** Like `fmt.Sprint`, which gives very large and very small fractions an exponent: `1e-05`. */
 export function formatGoNumber(value: number): string {
-  const size = Math.abs(value);
-  if (Number.isSafeInteger(value) || (size >= 1e-4 && size < 1e6)) return String(value);
+  const magnitude = Math.abs(value);
+  if (Number.isSafeInteger(value) || (magnitude >= 1e-4 && magnitude < 1e6)) return String(value);
   return value.toExponential().replace(/(?<=e[-+])\d$/, '0$&');
 }

@@ -28,7 +28,7 @@ const templateLengthMax = 65_536;
 const namePattern = String.raw`(?:\\.?|[^ \t\r\n.,[\]$@{}\\])*`;
 const letterPattern = String.raw`[\p{L}\p{Nd}_]`;
 const quotedPattern = String.raw`"(?:[^"\n]|(?<=\\)")*(?<!\\)"|'(?:[^'\n]|(?<=\\)')*(?<!\\)'`;
-const sticky = (source: string) => new RegExp(source, 'uy');
+const stickyRegex = (source: string) => new RegExp(source, 'uy');
 const fieldStep = (text: string): Step =>
   text === '*' ? { is: 'children' } : { is: 'field', name: text.replaceAll('\\', '') };
 
@@ -38,21 +38,21 @@ const fieldStep = (text: string): Step =>
  */
 const kubernetesRules: readonly Rule[] = [
   [/[ $@]/y, () => []],
-  [sticky(String.raw`\[\?\(([^)"'\n]*(?:(?:${quotedPattern})[^)\n]*)?)\)\]`), parseFilter],
+  [stickyRegex(String.raw`\[\?\(([^)"'\n]*(?:(?:${quotedPattern})[^)\n]*)?)\)\]`), parseFilter],
   [/\[\?\((.*)/y, (rest) => fail(rest.includes(')') ? 'unclosed array expect ]' : 'unterminated filter')],
-  [/\[([^\]\n]*)\]/y, subscript],
+  [/\[([^\]\n]*)\]/y, parseSubscript],
   [/\[/y, () => fail('unterminated array')],
   [/\.\.[ $@]*\.\./y, () => fail('invalid multiple recursive descent')],
   [
-    sticky(String.raw`\.\.(${letterPattern}${namePattern})?`),
+    stickyRegex(String.raw`\.\.(${letterPattern}${namePattern})?`),
     (text) => [{ is: 'descendants' }, ...(text ? [fieldStep(text)] : [])],
   ],
-  [sticky(String.raw`\.(${namePattern})`), (text) => [fieldStep(text)]],
-  [sticky(`(${quotedPattern})`), (text) => [{ is: 'constant', value: unquoted(text) }]],
+  [stickyRegex(String.raw`\.(${namePattern})`), (text) => [fieldStep(text)]],
+  [stickyRegex(`(${quotedPattern})`), (text) => [{ is: 'constant', value: unquote(text) }]],
   [/["']/y, () => fail('unterminated quoted string')],
   [/([-+\d][\d.]*)/y, parseNumber],
   [
-    sticky(`(${letterPattern}${namePattern})`),
+    stickyRegex(`(${letterPattern}${namePattern})`),
     (word) => [
       /^(true|false)$/.test(word) ? { is: 'constant', value: word === 'true' } : { is: 'word', name: word },
     ],
@@ -64,7 +64,7 @@ const kubernetesRules: readonly Rule[] = [
  */
 const forgivingRules: readonly Rule[] = [
   [
-    sticky(String.raw`\[('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")\]`),
+    stickyRegex(String.raw`\[('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")\]`),
     (text) => [{ is: 'field', name: text.slice(1, -1).replace(/\\(.)/g, '$1') }],
   ],
   [/\[\*\]/y, () => [{ is: 'children' }]],
@@ -96,15 +96,15 @@ function parsePathAt(text: string, start: number, rules: readonly Rule[]): { pat
     return pattern.exec(text);
   };
   while (text[end] !== '}') {
-    const [pattern, toSteps] = rules.find(([candidate]) => matchAtCursor(candidate)) ?? unexpected(text[end]);
-    const [whole = '', capturedText = ''] = matchAtCursor(pattern) ?? [];
-    end += whole.length;
+    const [pattern, toSteps] = rules.find(([candidate]) => matchAtCursor(candidate)) ?? failOnCharacter(text[end]);
+    const [matchedText = '', capturedText = ''] = matchAtCursor(pattern) ?? [];
+    end += matchedText.length;
     path.push(...toSteps(capturedText, rules));
   }
   return { path, end };
 }
 
-function unexpected(character = '\n'): never {
+function failOnCharacter(character = '\n'): never {
   if (/[\r\n]/.test(character)) fail('unclosed action');
   const code = character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
   fail(`unrecognized character in action: U+${code}${character < ' ' ? '' : ` '${character}'`}`);
@@ -112,9 +112,9 @@ function unexpected(character = '\n'): never {
 
 const parseInnerPath = (text: string, rules: readonly Rule[]) => parsePathAt(`${text}}`, 0, rules).path;
 
-function subscript(text: string, rules: readonly Rule[]): Path {
+function parseSubscript(text: string, rules: readonly Rule[]): Path {
   if (text.includes(','))
-    return [{ is: 'union', paths: text.split(',').map((part) => subscript(part.trim(), rules)) }];
+    return [{ is: 'union', paths: text.split(',').map((part) => parseSubscript(part.trim(), rules)) }];
   // A quoted key is read like `.key`, so its dots need a backslash, too.
   if (/^'[^']*'$/.test(text)) return parseInnerPath(`.${text.slice(1, -1)}`, rules);
   if (!/^(\*|-?\d*(:-?\d*){0,2})$/.test(text)) fail(`invalid array index ${text}`);
@@ -148,7 +148,7 @@ const escapes: Readonly<Record<string, string>> = {
   '\\': '\\',
 };
 
-function unquoted(text: string): string {
+function unquote(text: string): string {
   return text
     .slice(1, -1)
     .replace(/\\(x\p{AHex}{2}|U000\p{AHex}{5}|u\p{AHex}{4}|[0-7]{3}|.)/gu, (_all, code: string) => {

@@ -17,7 +17,7 @@ const rangeDepthMax = 100;
  */
 export function parseJsonPathTemplate(text: string): (value: unknown) => unknown[][] {
   const paths = parseTemplate(text, false);
-  return (value) => new Search(false, templateValuesMax).template(paths, value, 0);
+  return (value) => new PathEvaluator(false, templateValuesMax).evaluateTemplate(paths, value, 0);
 }
 
 /**
@@ -33,7 +33,7 @@ export function parseJsonPath(
   const [path] = emptyOnError(() => parseTemplate(`{${text}}`, isForgiving));
   if (path === undefined || path.some(({ is }) => is === 'word' || (isForgiving && is === 'constant')))
     return undefined;
-  return (value) => emptyOnError(() => new Search(isForgiving, pathValuesMax).evaluatePath(path, [value]));
+  return (value) => emptyOnError(() => new PathEvaluator(isForgiving, pathValuesMax).evaluatePath(path, [value]));
 }
 
 /** Prints a result as `kubectl get -o jsonpath` does. */
@@ -62,7 +62,7 @@ function rangeEndIndex(paths: readonly Path[], start: number): number {
   });
 }
 
-class Search {
+class PathEvaluator {
   readonly #isForgiving: boolean;
   #valuesLeft: number;
 
@@ -71,7 +71,7 @@ class Search {
     this.#valuesLeft = valuesMax;
   }
 
-  template(paths: readonly Path[], value: unknown, depth: number): unknown[][] {
+  evaluateTemplate(paths: readonly Path[], value: unknown, depth: number): unknown[][] {
     if (depth > rangeDepthMax) fail(`ranges are nested deeper than ${rangeDepthMax} levels`);
     let end = -1;
     return this.#countTowardLimit(paths).flatMap((path, at) => {
@@ -80,7 +80,7 @@ class Search {
       // Without an {end}, the rest is printed for each item, and once more for the value itself.
       end = rangeEndIndex(paths, at);
       const body = paths.slice(at + 1, end < 0 ? undefined : end);
-      return this.evaluatePath(path.slice(1), [value]).flatMap((item) => this.template(body, item, depth + 1));
+      return this.evaluatePath(path.slice(1), [value]).flatMap((item) => this.evaluateTemplate(body, item, depth + 1));
     });
   }
 
@@ -94,9 +94,9 @@ class Search {
   }
 
   #applyStep(step: Step, values: unknown[]): unknown[] {
-    const flatMapValues = (take: (value: unknown) => unknown[], inputs = values) =>
+    const flatMapValues = (select: (value: unknown) => unknown[], inputs = values) =>
       inputs.flatMap((value) =>
-        this.#countTowardLimit(this.#isForgiving ? emptyOnError(() => take(value)) : take(value)),
+        this.#countTowardLimit(this.#isForgiving ? emptyOnError(() => select(value)) : select(value)),
       );
     switch (step.is) {
       case 'word':
@@ -120,12 +120,12 @@ class Search {
       case 'index':
       case 'slice': {
         // Kubernetes stops at the first list from which the slice takes nothing.
-        const stop = this.#isForgiving
+        const stopIndex = this.#isForgiving
           ? -1
           : values.findIndex((value) => value !== null && slice(step, value).length === 0);
         return flatMapValues(
           (value) => (value === null ? [] : slice(step, value)),
-          stop < 0 ? values : values.slice(0, stop),
+          stopIndex < 0 ? values : values.slice(0, stopIndex),
         );
       }
       case 'union':
@@ -152,7 +152,7 @@ class Search {
     if (a === undefined || b === undefined) return false;
     const signs = signsByOperator.get(operator) ?? fail(`unrecognized filter operator ${operator}`);
     const error = comparisonError(a.type, b.type, operator);
-    if (error === undefined) return signs.includes(signOf(a.value, b.value));
+    if (error === undefined) return signs.includes(compareValues(a.value, b.value));
     return this.#isForgiving ? operator === '!=' : fail(error);
   }
 
@@ -166,7 +166,7 @@ class Search {
   }
 }
 
-/** For each comparison operator, the results of `signOf` that satisfy it. */
+/** For each comparison operator, the results of `compareValues` that satisfy it. */
 const signsByOperator = new Map(
   Object.entries({ '<': [-1], '<=': [-1, 0], '==': [0], '!=': [-1, 1], '>=': [0, 1], '>': [1] }),
 );
@@ -178,7 +178,7 @@ function comparisonError(a: string, b: string, operator: string): string | undef
   return a === 'bool' && /[<>]/.test(operator) ? invalidTypeMessage : undefined;
 }
 
-function signOf(a: unknown, b: unknown): number {
+function compareValues(a: unknown, b: unknown): number {
   const toComparable = (value: unknown) =>
     typeof value === 'string' || typeof value === 'bigint' ? value : Number(value);
   return Number(toComparable(a) > toComparable(b)) - Number(toComparable(a) < toComparable(b));

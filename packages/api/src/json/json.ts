@@ -73,14 +73,14 @@ function decodeBody(bytes: Uint8Array): string {
 }
 
 function parseBodyText(text: string): unknown {
-  const tooDeep = () => statusErrors.badRequest(`error decoding JSON: nested deeper than ${depthMax} levels`);
+  const tooDeepError = () => statusErrors.badRequest(`error decoding JSON: nested deeper than ${depthMax} levels`);
   try {
     const value = parseExact(text);
-    if (isDeeperThan(value, depthMax)) throw tooDeep();
+    if (isDeeperThan(value, depthMax)) throw tooDeepError();
     return value;
   } catch (error) {
     // Stack overflow: JSON with long integers is parsed recursively.
-    if (error instanceof RangeError) throw tooDeep();
+    if (error instanceof RangeError) throw tooDeepError();
     if (!(error instanceof SyntaxError)) throw error;
     throw statusErrors.badRequest(`error decoding JSON: ${error.message}`);
   }
@@ -106,7 +106,7 @@ export function duplicateFields(text: string): string[] {
     index: number;
     key: string;
   }[] = [];
-  const string = /"(?:[^"\\]|\\.)*"/y;
+  const stringPattern = /"(?:[^"\\]|\\.)*"/y;
   const colonPattern = /\s*:/y;
   for (let at = 0; at < text.length; at += 1) {
     const scope = scopes.at(-1);
@@ -131,8 +131,8 @@ export function duplicateFields(text: string): string[] {
         if (scope !== undefined) scope.index += 1;
         break;
       case '"': {
-        string.lastIndex = at;
-        const stringLiteral = string.exec(text)?.[0] ?? '""';
+        stringPattern.lastIndex = at;
+        const stringLiteral = stringPattern.exec(text)?.[0] ?? '""';
         at += stringLiteral.length - 1;
         colonPattern.lastIndex = at + 1;
         if (scope?.seenKeys === undefined || !colonPattern.test(text)) break;
@@ -171,12 +171,12 @@ export function deepEqual(a: unknown, b: unknown): boolean {
  * a Set or Map key to find duplicates in linear time.
  */
 export function canonicalKey(value: unknown): string {
-  const sorted = (_name: string, fieldValue: unknown) => {
+  const sortingReplacer = (_name: string, fieldValue: unknown) => {
     if (typeof fieldValue === 'bigint') return `${fieldValue}n`;
     if (!isObject(fieldValue)) return fieldValue;
     return Object.fromEntries(Object.entries(fieldValue).sort(([a], [b]) => (a < b ? -1 : 1)));
   };
-  return JSON.stringify(value, sorted) ?? 'undefined';
+  return JSON.stringify(value, sortingReplacer) ?? 'undefined';
 }
 
 /** Copies a JSON value. Spreading each object would take three times as long. */

@@ -17,10 +17,10 @@ export interface GoType {
   readonly alwaysPresent: readonly GoField[];
 }
 
-const types = new Map<string, GoType>();
+const typeCache = new Map<string, GoType>();
 
 export function goType(typeName: string): GoType {
-  return types.get(typeName) ?? buildAndCacheType(typeName);
+  return typeCache.get(typeName) ?? buildAndCacheType(typeName);
 }
 
 function buildAndCacheType(typeName: string): GoType {
@@ -30,7 +30,7 @@ function buildAndCacheType(typeName: string): GoType {
     fields: new Map(fields.map((field) => [field.name, field])),
     alwaysPresent: fields.filter((field) => field.unset === 'zero' || isRetainedWhenEmpty(field)),
   };
-  types.set(typeName, type);
+  typeCache.set(typeName, type);
   return type;
 }
 
@@ -44,10 +44,10 @@ const nullScalars = ['time', 'microTime', 'any'];
 
 function toGoField(field: Field, markedNames: ReadonlySet<string>): GoField {
   const { name, type } = field;
-  const zero = type.is === 'scalar' && nullScalars.includes(type.scalar) ? 'null' : 'zero';
+  const zeroForm = type.is === 'scalar' && nullScalars.includes(type.scalar) ? 'null' : 'zero';
   // The generated table prefixes field names: `?` means null when unset, `+` means the zero value when unset,
   // and `-` means that a zero value is omitted.
-  const unset = markedNames.has(`?${name}`) ? 'null' : markedNames.has(`+${name}`) ? zero : undefined;
+  const unset = markedNames.has(`?${name}`) ? 'null' : markedNames.has(`+${name}`) ? zeroForm : undefined;
   return { omitsZero: markedNames.has(`-${name}`), unset, inner: nestedTypeNameOf(type), ...field };
 }
 

@@ -116,9 +116,9 @@ export function applyLateRules(
   );
   if (matches.length === 0) return [];
   const rulesToSkip = new Set(collectMatches(plan, old, []).map(([rule]) => rule));
-  const toApply = matches.filter(([rule]) => !rulesToSkip.has(rule));
-  for (const [rule, value] of toApply) rule.apply?.(value);
-  return [...new Set(toApply.flatMap(([rule]) => rule.warning ?? []))];
+  const matchesToApply = matches.filter(([rule]) => !rulesToSkip.has(rule));
+  for (const [rule, value] of matchesToApply) rule.apply?.(value);
+  return [...new Set(matchesToApply.flatMap(([rule]) => rule.warning ?? []))];
 }
 
 /** The rules of a type, and the fields whose nested types have rules. */

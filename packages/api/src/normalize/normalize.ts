@@ -11,7 +11,7 @@ import { type GoField, goType, isRetainedWhenEmpty, isZero } from './go-type.js'
  */
 export function normalize(typeName: string, object: JsonObject): void {
   const { fields, alwaysPresent } = goType(typeName);
-  for (const { name, type } of alwaysPresent) object[name] ??= zeroOf(type);
+  for (const { name, type } of alwaysPresent) object[name] ??= zeroValueOf(type);
   for (const name in object) {
     const value = object[name];
     if (typeof value !== 'object' && !isZero(value)) continue;
@@ -35,7 +35,7 @@ export function normalizeObject(kind: KindInfo, object: KubeObject): void {
 const metadataType: FieldType = { is: 'object', name: 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta' };
 
 /** Whether two values of a built-in type are equal after normalization. Defaults are not applied. */
-export function sameStored(typeName: string, a: unknown, b: unknown): boolean {
+export function equalWhenStored(typeName: string, a: unknown, b: unknown): boolean {
   const normalizedCopy = (value: unknown) => {
     const copy = isObject(value) ? deepClone(value) : {};
     normalize(typeName, copy);
@@ -44,9 +44,9 @@ export function sameStored(typeName: string, a: unknown, b: unknown): boolean {
   return deepEqual(a, b) || deepEqual(normalizedCopy(a), normalizedCopy(b));
 }
 
-/** Like sameStored(), for the statuses of a built-in kind. */
+/** Like equalWhenStored(), for the statuses of a built-in kind. */
 export function sameStatus(kind: KindInfo, a: unknown, b: unknown): boolean {
-  return sameStored(goType(kind.schema).fields.get('status')?.inner ?? '', a, b);
+  return equalWhenStored(goType(kind.schema).fields.get('status')?.inner ?? '', a, b);
 }
 
 function normalizeNested(type: FieldType, value: unknown): void {
@@ -65,7 +65,7 @@ function isOmitted(field: GoField, value: unknown): boolean {
   return field.type.is === 'map' && Object.keys(value).length === 0;
 }
 
-function zeroOf(type: FieldType): unknown {
+function zeroValueOf(type: FieldType): unknown {
   if (type.is !== 'scalar') return type.is === 'list' ? [] : {};
   if (type.scalar === 'string') return '';
   if (type.scalar === 'boolean') return false;

@@ -32,8 +32,8 @@ export function roundResources(kind: KindInfo, object: KubeObject, old?: KubeObj
     [],
   );
   if (quantities.length === 0) return;
-  const stored = new Set(collectSubMilliQuantities(plan, old, []).map(({ text }) => text));
-  for (const { resourceList, name, text } of quantities) if (!stored.has(text)) setField(resourceList, name, roundUp(text, '1m'));
+  const storedQuantities = new Set(collectSubMilliQuantities(plan, old, []).map(({ text }) => text));
+  for (const { resourceList, name, text } of quantities) if (!storedQuantities.has(text)) setField(resourceList, name, roundUp(text, '1m'));
 }
 
 /**

@@ -11,17 +11,17 @@ const skippedAtRoot: ReadonlySet<string> = new Set(['metadata', 'status']);
  * Metadata and status are not changed. Returns the same object if there are no such values.
  */
 export function withoutZeros<T extends JsonObject>(typeName: string, object: T): T {
-  return strip(typeName, object, skippedAtRoot) as T;
+  return stripFields(typeName, object, skippedAtRoot) as T;
 }
 
-function strip(typeName: string, object: JsonObject, skipped = noFields): JsonObject {
-  const types = goType(typeName).fields;
+function stripFields(typeName: string, object: JsonObject, skippedFields = noFields): JsonObject {
+  const fields = goType(typeName).fields;
   let result = object;
   for (const name in object) {
     const value = object[name];
     const isComposite = typeof value === 'object' && value !== null;
-    if ((!isComposite && !isZero(value)) || skipped.has(name)) continue;
-    const field = types.get(name);
+    if ((!isComposite && !isZero(value)) || skippedFields.has(name)) continue;
+    const field = fields.get(name);
     if (field === undefined) continue;
     const isNonPointer = field.omitsZero || (field.unset === 'zero' && !field.required);
     if (!isComposite && !isNonPointer) continue;
@@ -35,7 +35,7 @@ function strip(typeName: string, object: JsonObject, skipped = noFields): JsonOb
 }
 
 function stripValue(type: FieldType, value: unknown): unknown {
-  if (type.is === 'object') return isObject(value) ? strip(type.name, value) : value;
+  if (type.is === 'object') return isObject(value) ? stripFields(type.name, value) : value;
   if (type.is === 'scalar' || type.of.is === 'scalar') return value;
   if (Array.isArray(value)) {
     let items: unknown[] = value;

@@ -21,7 +21,7 @@ export function isAtomicItem(type: FieldType): boolean {
   return type.isAtomic === true || (type.is === 'object' && atomicItemTypes.has(type.name));
 }
 
-const untyped: FieldType = { is: 'scalar', scalar: 'any' };
+const anyType: FieldType = { is: 'scalar', scalar: 'any' };
 
 /**
  * Returns the paths of lists, maps and objects that a merge would replace as a whole, such as
@@ -34,7 +34,7 @@ export function atomicFields(typeName: string, object: JsonObject): string[] {
 function atomicPathsIn(type: FieldType, field: Field | undefined, value: unknown, path: string): string[] {
   if (Array.isArray(value)) {
     const isMerged = field?.listType === 'map' || field?.listType === 'set';
-    const itemType = type.is === 'list' ? type.of : untyped;
+    const itemType = type.is === 'list' ? type.of : anyType;
     const nestedPaths = value.flatMap((item, at) => atomicPathsIn(itemType, undefined, item, `${path}[${at}]`));
     return isMerged ? nestedPaths : [path, ...nestedPaths];
   }
@@ -44,7 +44,7 @@ function atomicPathsIn(type: FieldType, field: Field | undefined, value: unknown
   const nested = Object.entries(value).flatMap(([name, item]) => {
     const childField = fields?.get(name);
     return atomicPathsIn(
-      type.is === 'map' ? type.of : (childField?.type ?? untyped),
+      type.is === 'map' ? type.of : (childField?.type ?? anyType),
       childField,
       item,
       `${path}.${name}`,

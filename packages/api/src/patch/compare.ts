@@ -8,11 +8,11 @@ import {
   isEmpty,
   isLeaf,
   metadataType,
-  self,
-  untracked,
+  selfElement,
+  untrackedFields,
   untrackedMetadata,
   fieldSetOf,
-  without,
+  omitFields,
 } from './field-set.js';
 
 export interface Changes {
@@ -27,13 +27,13 @@ export interface Changes {
  */
 export function compareObjects(typeName: string, before: JsonObject, after: JsonObject): Changes {
   const metadataOf = ({ metadata }: JsonObject) =>
-    isObject(metadata) ? without(metadata, untrackedMetadata) : {};
+    isObject(metadata) ? omitFields(metadata, untrackedMetadata) : {};
   const comparison = new Comparison();
   comparison.compareValue('f:metadata', { is: 'object', name: metadataType }, undefined, {
-    was: metadataOf(before),
+    oldValue: metadataOf(before),
     newValue: metadataOf(after),
   });
-  comparison.compareFields({ is: 'object', name: typeName }, without(before, untracked), without(after, untracked));
+  comparison.compareFields({ is: 'object', name: typeName }, omitFields(before, untrackedFields), omitFields(after, untrackedFields));
   return comparison;
 }
 
@@ -46,7 +46,7 @@ export function isEmptyContainer(value: unknown): boolean {
 }
 
 interface BeforeAndAfter {
-  readonly was: unknown;
+  readonly oldValue: unknown;
   readonly newValue: unknown;
 }
 
@@ -58,55 +58,55 @@ class Comparison implements Changes {
   compareFields(type: FieldType, before: JsonObject, after: JsonObject): void {
     const fields = type.is === 'object' ? elementsOf(type.name) : undefined;
     const defaultType = type.is === 'map' ? type.of : deducedType;
-    const compare = (name: string, was: unknown, newValue: unknown) => {
-      if (was === newValue) return;
+    const compare = (name: string, oldValue: unknown, newValue: unknown) => {
+      if (oldValue === newValue) return;
       const declaredField = fields?.get(name);
-      this.compareValue(declaredField?.element ?? `f:${name}`, declaredField?.field.type ?? defaultType, declaredField?.field, { was, newValue });
+      this.compareValue(declaredField?.element ?? `f:${name}`, declaredField?.field.type ?? defaultType, declaredField?.field, { oldValue, newValue });
     };
     for (const name in after) compare(name, getField(before, name), after[name]);
     for (const name in before) if (!Object.hasOwn(after, name)) compare(name, before[name], undefined);
   }
 
-  compareValue(element: string, type: FieldType, field: Field | undefined, { was, newValue }: BeforeAndAfter): void {
-    if (was === undefined || newValue === undefined) {
-      const set = was === undefined ? this.changed : this.removed;
-      set[element] = fieldSetOf(type, field, was === undefined ? newValue : was, 'all') ?? emptySet;
+  compareValue(element: string, type: FieldType, field: Field | undefined, { oldValue, newValue }: BeforeAndAfter): void {
+    if (oldValue === undefined || newValue === undefined) {
+      const set = oldValue === undefined ? this.changed : this.removed;
+      set[element] = fieldSetOf(type, field, oldValue === undefined ? newValue : oldValue, 'all') ?? emptySet;
       return;
     }
-    if (deepEqual(was, newValue)) return;
-    const wasLeaf = isLeaf(type, field, was);
+    if (deepEqual(oldValue, newValue)) return;
+    const wasLeaf = isLeaf(type, field, oldValue);
     const becomesLeaf = isLeaf(type, field, newValue);
-    if ((wasLeaf && becomesLeaf) || (isEmptyContainer(was) && isEmptyContainer(newValue))) {
+    if ((wasLeaf && becomesLeaf) || (isEmptyContainer(oldValue) && isEmptyContainer(newValue))) {
       this.changed[element] = emptySet;
       return;
     }
     const nestedChanges = new Comparison();
-    if (type.is === 'list' && field !== undefined) nestedChanges.#compareItems(type.of, field, { was, newValue });
-    else nestedChanges.compareFields(type, isObject(was) ? was : {}, isObject(newValue) ? newValue : {});
+    if (type.is === 'list' && field !== undefined) nestedChanges.#compareItems(type.of, field, { oldValue, newValue });
+    else nestedChanges.compareFields(type, isObject(oldValue) ? oldValue : {}, isObject(newValue) ? newValue : {});
     // A value without a schema may change between a map and a scalar. Null counts as an empty container.
-    if (wasLeaf !== becomesLeaf && was !== null && newValue !== null)
-      this.changed[element] = isEmpty(nestedChanges.changed) ? emptySet : { [self]: emptySet, ...nestedChanges.changed };
+    if (wasLeaf !== becomesLeaf && oldValue !== null && newValue !== null)
+      this.changed[element] = isEmpty(nestedChanges.changed) ? emptySet : { [selfElement]: emptySet, ...nestedChanges.changed };
     else if (!isEmpty(nestedChanges.changed)) this.changed[element] = nestedChanges.changed;
     if (!isEmpty(nestedChanges.removed)) this.removed[element] = nestedChanges.removed;
   }
 
   #compareItems(itemType: FieldType, field: Field, lists: BeforeAndAfter): void {
-    const was = itemsByElement(field, lists.was);
+    const oldValue = itemsByElement(field, lists.oldValue);
     const newValue = itemsByElement(field, lists.newValue);
     const type: FieldType = field.listType === 'set' ? { is: 'scalar', scalar: 'any' } : itemType;
-    const whole = (items: readonly unknown[]) =>
+    const pathsOfItems = (items: readonly unknown[]) =>
       (items.length > 1 ? undefined : fieldSetOf(type, undefined, items[0], 'all')) ?? emptySet;
     for (const [element, items] of newValue) {
-      const oldItems = was.get(element) ?? [];
+      const oldItems = oldValue.get(element) ?? [];
       if (items.length === 1 && oldItems.length <= 1)
-        this.compareValue(element, type, undefined, { was: oldItems[0], newValue: items[0] });
+        this.compareValue(element, type, undefined, { oldValue: oldItems[0], newValue: items[0] });
       // Items with the same key are owned together, and replaced together.
       else if (!deepEqual(oldItems, items)) {
-        this.changed[element] = whole(items);
-        if (oldItems.length === 1) this.removed[element] = whole(oldItems);
+        this.changed[element] = pathsOfItems(items);
+        if (oldItems.length === 1) this.removed[element] = pathsOfItems(oldItems);
       }
     }
-    for (const [element, items] of was) if (!newValue.has(element)) this.removed[element] = whole(items);
+    for (const [element, items] of oldValue) if (!newValue.has(element)) this.removed[element] = pathsOfItems(items);
   }
 }
 

@@ -38,7 +38,7 @@ export function decodeIntent(
   const checkTypes = () => {
     if (!isKubeObject(intent) || intent.kind !== kind.kind) return;
     const messages = typeMismatchMessages(kind.schema, intent);
-    if (messages.length > 0) throw untypedIntentError(kind, intent, joinErrors(messages));
+    if (messages.length > 0) throw intentSchemaError(kind, intent, joinErrors(messages));
   };
   // Decoding only notices wrong types in built-in kinds.
   if (kind.custom !== undefined) checkTypes();
@@ -87,22 +87,22 @@ function undeclaredFieldsIn(
   });
 }
 
-const untypedIntentText = 'failed to create typed patch object';
+const schemaErrorPrefix = 'failed to create typed patch object';
 
 export function isIntentSchemaError(error: ApiError): boolean {
-  return error.message.startsWith(untypedIntentText);
+  return error.message.startsWith(schemaErrorPrefix);
 }
 
 /** The error for an intent that does not fit the schema. Kubernetes gives it code 500 and no reason. */
-export function untypedIntentError(
+export function intentSchemaError(
   { group, version, kind }: KindInfo,
   { metadata: { namespace, name } }: KubeObject,
   reason: string,
 ): ApiError {
   // The metadata may be the part that has wrong types.
-  const textOf = (value: unknown) => (typeof value === 'string' ? value : '');
+  const stringOrEmpty = (value: unknown) => (typeof value === 'string' ? value : '');
   return apiError(
     '',
-    `${untypedIntentText} (${textOf(namespace)}/${textOf(name)}; ${group}/${version}, Kind=${kind}): ${reason}`,
+    `${schemaErrorPrefix} (${stringOrEmpty(namespace)}/${stringOrEmpty(name)}; ${group}/${version}, Kind=${kind}): ${reason}`,
   );
 }

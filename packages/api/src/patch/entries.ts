@@ -48,7 +48,7 @@ export function readEntries(kind: KindInfo, object: KubeObject): Entry[] {
  * list or map.
  */
 function reconcileWithSchema(kind: KindInfo, apiVersion: string, set: FieldSet): FieldSet {
-  const name = kind.custom?.version?.(apiVersion)?.schema;
+  const name = kind.custom?.findVersion?.(apiVersion)?.schema;
   return name === undefined ? set : withoutAtomicParts({ is: 'object', name }, undefined, set);
 }
 

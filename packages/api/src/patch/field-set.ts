@@ -13,12 +13,12 @@ import { isAtomicItem } from './atomic.js';
 export type FieldSet = { readonly [element: string]: FieldSet };
 
 export const emptySet: FieldSet = {};
-export const self = '.';
+export const selfElement = '.';
 
 /**
  * Top-level fields that managedFields does not track. Metadata is handled separately: it is partly tracked.
  */
-export const untracked: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
+export const untrackedFields: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata']);
 /** The identity of an object, and fields that the server writes. */
 export const untrackedMetadata: ReadonlySet<string> = new Set([
   'name',
@@ -42,8 +42,8 @@ type PathSelection = 'all' | 'applied';
 
 /** Returns the paths that an object sets. */
 export function fieldsOf(typeName: string, object: JsonObject, selection: PathSelection = 'all'): FieldSet {
-  const set = addObjectFields(typeName, without(object, untracked), selection, {});
-  const metadata = isObject(object.metadata) ? without(object.metadata, untrackedMetadata) : {};
+  const set = addObjectFields(typeName, omitFields(object, untrackedFields), selection, {});
+  const metadata = isObject(object.metadata) ? omitFields(object.metadata, untrackedMetadata) : {};
   const metadataFields = addObjectFields(metadataType, metadata, selection, {});
   if (!isEmpty(metadataFields)) set['f:metadata'] = metadataFields;
   return set;
@@ -112,9 +112,9 @@ export function fieldSetOf(
   if (isLeaf(type, field, value)) return emptySet;
   const isMember = selection === 'all' || field === undefined;
   const set: Record<string, FieldSet> = {};
-  if (isMember) set[self] = emptySet;
+  if (isMember) set[selfElement] = emptySet;
   if (type.is === 'list' && field !== undefined && Array.isArray(value)) {
-    const itemType = field.listType === 'set' ? untyped : type.of;
+    const itemType = field.listType === 'set' ? anyType : type.of;
     for (const item of value) {
       const element = elementOf(field, item);
       // Items with the same key are owned together.
@@ -128,10 +128,10 @@ export function fieldSetOf(
   return isMember || (isObject(value) && Object.keys(value).length === 0) ? emptySet : undefined;
 }
 
-const untyped: FieldType = { is: 'scalar', scalar: 'any' };
+const anyType: FieldType = { is: 'scalar', scalar: 'any' };
 
 function hasChildren(set: FieldSet): boolean {
-  for (const element in set) if (element !== self) return true;
+  for (const element in set) if (element !== selfElement) return true;
   return false;
 }
 
@@ -174,7 +174,7 @@ export function isEmpty(set: FieldSet): boolean {
  * to it only if it contains `.`.
  */
 function isMember(set: FieldSet | undefined): boolean {
-  return set !== undefined && (isEmpty(set) || set[self] !== undefined);
+  return set !== undefined && (isEmpty(set) || set[selfElement] !== undefined);
 }
 
 export function union(a: FieldSet, b: FieldSet): FieldSet {
@@ -188,10 +188,10 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
       const mergedSet = union(existingSet, set);
       result[key] =
         !isEmpty(mergedSet) &&
-        key !== self &&
+        key !== selfElement &&
         (isMember(existingSet) || isMember(set)) &&
         (isEmpty(existingSet) || isEmpty(set))
-          ? { [self]: emptySet, ...mergedSet }
+          ? { [selfElement]: emptySet, ...mergedSet }
           : mergedSet;
     }
   }
@@ -207,7 +207,7 @@ export function difference(a: FieldSet, b: FieldSet): FieldSet {
     if (otherSet === undefined) result[key] = set;
     else if (!isEmpty(set)) {
       // A leaf stands for the node itself, not for its content.
-      const remainingFields = difference(set, isEmpty(otherSet) ? { [self]: emptySet } : otherSet);
+      const remainingFields = difference(set, isEmpty(otherSet) ? { [selfElement]: emptySet } : otherSet);
       if (!isEmpty(remainingFields)) result[key] = hasChildren(remainingFields) ? remainingFields : emptySet;
     } else if (!isMember(otherSet)) result[key] = set;
   }
@@ -234,7 +234,7 @@ export function memberPaths(set: FieldSet, prefix: readonly string[] = []): stri
   const collectedPaths: string[][] = [];
   const visit = (node: FieldSet, path: readonly string[]) => {
     for (const [key, childSet] of Object.entries(node))
-      if (key === self) collectedPaths.push([...path]);
+      if (key === selfElement) collectedPaths.push([...path]);
       else if (isEmpty(childSet)) collectedPaths.push([...path, key]);
       else visit(childSet, [...path, key]);
   };
@@ -256,7 +256,7 @@ export function pathText(path: readonly string[]): string {
     .join('');
 }
 
-export function without(object: JsonObject, omittedNames: ReadonlySet<string>): JsonObject {
+export function omitFields(object: JsonObject, omittedNames: ReadonlySet<string>): JsonObject {
   const remainingFields: JsonObject = {};
   for (const name in object) if (!omittedNames.has(name)) setField(remainingFields, name, object[name]);
   return remainingFields;

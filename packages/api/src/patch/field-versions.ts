@@ -26,7 +26,7 @@ interface ConversionContext {
 /** Returns the kind in `apiVersion` if its field names may differ from those of `kind`, else undefined. */
 export function kindInOtherVersion(kind: KindInfo, apiVersion: string): KindInfo | undefined {
   if (apiVersion === groupVersionOf(kind)) return undefined;
-  if (kind.custom !== undefined) return kind.custom.version?.(apiVersion);
+  if (kind.custom !== undefined) return kind.custom.findVersion?.(apiVersion);
   const slashIndex = apiVersion.indexOf('/');
   const [group, version] = [apiVersion.slice(0, Math.max(0, slashIndex)), apiVersion.slice(slashIndex + 1)];
   const otherKind = findKind({ group, version, kind: kind.kind });
@@ -38,8 +38,8 @@ export function kindInOtherVersion(kind: KindInfo, apiVersion: string): KindInfo
  * removed version are dropped, because their fields may have had other names.
  */
 export function isKnownVersion(kind: KindInfo, apiVersion: string): boolean {
-  const { version, convert } = kind.custom ?? {};
-  return convert === undefined || version === undefined || version(apiVersion) !== undefined;
+  const { findVersion, convert } = kind.custom ?? {};
+  return convert === undefined || findVersion === undefined || findVersion(apiVersion) !== undefined;
 }
 
 /**
@@ -101,15 +101,15 @@ export function abandonedFields(
   const otherVersions = new Set([from, ...owners.map(kindOf)]);
   otherVersions.delete(kind);
   for (const to of [...otherVersions, kind]) {
-    const [whole = mergedObject] = convertObjects(context, [mergedObject], { from: kind, to });
+    const [fullObject = mergedObject] = convertObjects(context, [mergedObject], { from: kind, to });
     const [prunedObject = remainingObject] = convertObjects(context, [remainingObject], { from, to });
     const ownedFields = owners
       .filter((owner) => kindOf(owner) === to)
       .reduce((all, { ownedFields }) => union(all, ownedFields), emptySet);
     const retainedFields = union(fieldsOf(to.schema, prunedObject), ownedFields);
     if (to === kind)
-      return removablePaths(kindOf(previousApply), context, mergedObject, difference(fieldsOf(to.schema, whole), retainedFields));
-    remainingObject = keepOnlyFields(to, whole, retainedFields);
+      return removablePaths(kindOf(previousApply), context, mergedObject, difference(fieldsOf(to.schema, fullObject), retainedFields));
+    remainingObject = keepOnlyFields(to, fullObject, retainedFields);
     from = to;
   }
   return emptySet;
@@ -128,11 +128,11 @@ function removablePaths(
   const { kind } = context;
   if (previousKind === kind || isEmpty(candidates)) return candidates;
   const withoutCandidates = keepOnlyFields(kind, mergedObject, difference(fieldsOf(kind.schema, mergedObject), candidates));
-  const [whole = mergedObject, prunedObject = withoutCandidates] = convertObjects(context, [mergedObject, withoutCandidates], {
+  const [fullObject = mergedObject, prunedObject = withoutCandidates] = convertObjects(context, [mergedObject, withoutCandidates], {
     from: kind,
     to: previousKind,
   });
-  const remainingObject = keepOnlyFields(previousKind, whole, fieldsOf(previousKind.schema, prunedObject));
+  const remainingObject = keepOnlyFields(previousKind, fullObject, fieldsOf(previousKind.schema, prunedObject));
   const [result = remainingObject] = convertObjects(context, [remainingObject], { from: previousKind, to: kind });
   return difference(candidates, fieldsOf(kind.schema, result));
 }

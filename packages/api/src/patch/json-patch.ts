@@ -61,7 +61,7 @@ export function jsonPatch(
     throw createError({ message: error.message, isFailedTest: error.message.startsWith('testing value') });
   }
   // Several shallow operations can create a deep result, and later steps process it recursively.
-  if (isDeeperThan(document.root, depthMax)) throw tooDeep();
+  if (isDeeperThan(document.root, depthMax)) throw tooDeepError();
   return document.root;
 }
 
@@ -73,7 +73,7 @@ function rejectedError() {
 }
 
 /** The error for kubelab's own nesting limit. Kubernetes has no such limit. */
-function tooDeep() {
+function tooDeepError() {
   return apiError('Invalid', `a patched document may not be nested deeper than ${depthMax} levels`);
 }
 
@@ -116,13 +116,13 @@ class Document {
       if (!deepEqual(path === '' ? this.root : read(locateTarget()), value))
         throw new NotApplicable(`testing value ${path} failed: test failed`);
     } else if (op !== 'replace') {
-      const sourceValue = this.#source(op, from);
+      const sourceValue = this.#takeSourceValue(op, from);
       insert(locateTarget(), sourceValue);
     } else if (path !== '') replace(locateTarget(), path, deepClone(value));
     else if (typeof value === 'object' && value !== null) this.root = deepClone(value);
   }
 
-  #source(op: string, from: unknown): unknown {
+  #takeSourceValue(op: string, from: unknown): unknown {
     if (typeof from !== 'string')
       throw new NotApplicable(
         `${op} operation failed to decode from: operation, missing from field: missing value`,
@@ -130,7 +130,7 @@ class Document {
     const location = this.#locate(op, from, `doc is missing from path: ${from}`);
     if (op === 'move') return removeAt({ ...location, errorPrefix: `error in move for path: '${location.key}'` });
     const copiedValue = read({ ...location, errorPrefix: `error in copy for from: '${from}'` });
-    if (isDeeperThan(copiedValue, depthMax)) throw tooDeep();
+    if (isDeeperThan(copiedValue, depthMax)) throw tooDeepError();
     this.#copiedBytes += jsonText(copiedValue).length;
     if (this.#copiedBytes <= copiedBytesMax) return deepClone(copiedValue);
     throw new NotApplicable(

@@ -12,7 +12,7 @@ import { apiError } from '../status-errors.js';
 import { timestamp } from '../values/names.js';
 import { isAtomicItem } from './atomic.js';
 import { compareObjects, isEmptyContainer } from './compare.js';
-import { untypedIntentError } from './declared.js';
+import { intentSchemaError } from './declared.js';
 import { type Entry, managedFieldsError, readEntries, writeEntries } from './entries.js';
 import {
   difference,
@@ -81,7 +81,7 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
     writeEntries(after, entries);
     return;
   }
-  const touched = union(changed, removed);
+  const touchedFields = union(changed, removed);
   const otherEntries = entries
     .filter((entry) => !isWritersEntry(entry, context, 'Update') && isInSameGroup(kind, entry))
     .map((entry) => {
@@ -92,7 +92,7 @@ export function trackUpdate(context: WriteContext, before: KubeObject | undefine
         ...entry,
         ownedFields: difference(
           entry.ownedFields,
-          inEntryVersion ? union(inEntryVersion.changed, inEntryVersion.removed) : touched,
+          inEntryVersion ? union(inEntryVersion.changed, inEntryVersion.removed) : touchedFields,
         ),
       };
     });
@@ -149,7 +149,7 @@ export function applyIntent(
 ): KubeObject {
   const { kind, sent } = context;
   const duplicateMessage = duplicateItemMessage(kind.schema, intent);
-  if (duplicateMessage !== undefined) throw untypedIntentError(kind, intent, duplicateMessage);
+  if (duplicateMessage !== undefined) throw intentSchemaError(kind, intent, duplicateMessage);
   const intentFields = fieldsOf(kind.schema, intent, 'applied');
   const baseObject: KubeObject =
     live === undefined
@@ -180,7 +180,7 @@ export function applyIntent(
       context.manager === kubectlManager ? lastAppliedFields(kind.schema, baseObject) : emptySet;
     const withoutLastAppliedFields = ({ entry, set }: Conflict) => ({ entry, set: difference(set, appliedFields) });
     throwConflicts(
-      conflicts.map((conflict) => withoutLastAppliedFields(withoutOmitted(kind, baseObject, sent ?? intent, conflict))),
+      conflicts.map((conflict) => withoutLastAppliedFields(withoutEmptyValueConflicts(kind, baseObject, sent ?? intent, conflict))),
     );
   }
   const abandonedPaths =
@@ -193,7 +193,7 @@ export function applyIntent(
     return { ...entry, ownedFields: difference(entry.ownedFields, union(set, inEntryVersion)) };
   });
   const time =
-    live !== undefined && isEmpty(changed) && sameContent(baseObject, result)
+    live !== undefined && isEmpty(changed) && hasSameContent(baseObject, result)
       ? (writerEntry?.time ?? '')
       : timestamp(context.nowMs);
   const ownedFields = sent === undefined ? intentFields : fieldsOf(kind.schema, sent, 'applied');
@@ -232,12 +232,12 @@ function removeAbandoned(
   return abandonedPaths;
 }
 
-function sameContent(a: KubeObject, b: KubeObject): boolean {
-  const strip = (object: KubeObject) => ({
+function hasSameContent(a: KubeObject, b: KubeObject): boolean {
+  const withoutManagedFields = (object: KubeObject) => ({
     ...object,
     metadata: { ...object.metadata, managedFields: undefined },
   });
-  return deepEqual(strip(a), strip(b));
+  return deepEqual(withoutManagedFields(a), withoutManagedFields(b));
 }
 
 function toObject(mergedObject: unknown, intent: KubeObject): KubeObject {
@@ -283,7 +283,7 @@ interface Conflict {
  * earlier kubelab releases listed them. An Apply entry can own an empty atomic list (`args: []`), but not an
  * empty merged list (`env: []`).
  */
-function withoutOmitted(kind: KindInfo, live: KubeObject, intent: KubeObject, conflict: Conflict): Conflict {
+function withoutEmptyValueConflicts(kind: KindInfo, live: KubeObject, intent: KubeObject, conflict: Conflict): Conflict {
   const { entry, set } = conflict;
   if (isEmpty(set) || kind.custom !== undefined || kindInOtherVersion(kind, entry.apiVersion) !== undefined)
     return conflict;
@@ -322,9 +322,9 @@ function comparePaths(a: readonly string[], b: readonly string[]): number {
 }
 
 function ownerText(entry: Entry): string {
-  const sub = entry.subresource === '' ? '' : ` with subresource "${entry.subresource}"`;
-  const using = entry.operation === 'Update' ? ` using ${entry.apiVersion}` : '';
-  return `conflict with "${entry.manager}"${sub}${using}`;
+  const subresourceText = entry.subresource === '' ? '' : ` with subresource "${entry.subresource}"`;
+  const versionText = entry.operation === 'Update' ? ` using ${entry.apiVersion}` : '';
+  return `conflict with "${entry.manager}"${subresourceText}${versionText}`;
 }
 
 function formatByOwner(causes: readonly { message: string; field: string }[]): string {

@@ -17,9 +17,9 @@ export interface MergedItem {
 export function mergeOrder(liveOrder: readonly string[], intentOrder: readonly string[]): MergedItem[] {
   const intentKeys = new Set(intentOrder);
   const liveKeys = new Set(liveOrder);
-  const shared = intentOrder.filter((key) => liveKeys.has(key));
+  const sharedKeys = intentOrder.filter((key) => liveKeys.has(key));
   const result: MergedItem[] = [];
-  let nextSharedKey = shared.shift();
+  let nextSharedKey = sharedKeys.shift();
   let liveIndex = 0;
   let intentIndex = 0;
   while (liveIndex < liveOrder.length || intentIndex < intentOrder.length) {
@@ -39,7 +39,7 @@ export function mergeOrder(liveOrder: readonly string[], intentOrder: readonly s
       result.push({ key: intentKey, from: 'intent', index: intentIndex });
       intentIndex += 1;
       if (liveKey === intentKey) liveIndex += 1;
-      if (intentKey === nextSharedKey) nextSharedKey = shared.shift();
+      if (intentKey === nextSharedKey) nextSharedKey = sharedKeys.shift();
     }
   }
   return result;

@@ -31,7 +31,7 @@ export function removePaths(
   const rootType: FieldType = { is: 'object', name: typeName };
   const retainedFields = union(ownedByOthers, intentFields);
   const isOwned = (containerPath: readonly string[]) => subtree(retainedFields, containerPath) !== undefined;
-  const removal: Removal = { typeName, itemCache: new Map(), sizes: new Map(), isOwned, isCustom };
+  const removal: Removal = { typeName, itemCache: new Map(), memberCounts: new Map(), isOwned, isCustom };
   for (const path of memberPaths(abandonedFields).sort((a, b) => a.length - b.length)) {
     const isItem = path.at(-1)?.startsWith('k:') === true;
     const isApplied = (subtree(appliedByOthers, path) ?? subtree(intentFields, path)) !== undefined;
@@ -66,7 +66,7 @@ interface Removal {
   readonly itemCache: ItemCache;
   readonly isCustom: boolean;
   /** The number of members that are left in each container from which something was removed. */
-  readonly sizes: Map<Container, number>;
+  readonly memberCounts: Map<Container, number>;
   /** Returns true for containers in which a field manager owns a field. They stay, even if they are empty. */
   readonly isOwned: (containerPath: readonly string[]) => boolean;
 }
@@ -77,7 +77,7 @@ interface Removal {
  * fields.
  */
 function removePath(removal: Removal, object: JsonObject, path: readonly string[]): void {
-  const { typeName, itemCache, sizes, isOwned } = removal;
+  const { typeName, itemCache, memberCounts, isOwned } = removal;
   const permanentFields = removal.isCustom ? ['f:metadata'] : builtInStructs;
   const steps: { readonly inside: Container; readonly remove: () => void }[] = [];
   let value: unknown = object;
@@ -110,8 +110,8 @@ function removePath(removal: Removal, object: JsonObject, path: readonly string[
     const step = steps[length - 1];
     if (step === undefined) return;
     // The size is cached, because counting the members after each removal would take quadratic time.
-    const remainingCount = (sizes.get(step.inside) ?? Object.keys(step.inside).length) - 1;
-    sizes.set(step.inside, remainingCount);
+    const remainingCount = (memberCounts.get(step.inside) ?? Object.keys(step.inside).length) - 1;
+    memberCounts.set(step.inside, remainingCount);
     step.remove();
     const containerPath = path.slice(0, length - 1);
     const isField = containerPath.at(-1)?.startsWith('f:') === true;

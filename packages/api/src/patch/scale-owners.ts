@@ -11,7 +11,7 @@ import { difference, emptySet, type FieldSet, intersection, isEmpty, union } fro
  */
 type ReplicasPath = (apiVersion: string | undefined) => readonly string[];
 
-const setOf = (path: readonly string[]) =>
+const fieldSetOfPath = (path: readonly string[]) =>
   path.reduceRight<FieldSet>((inner, name) => ({ [`f:${name}`]: inner }), emptySet);
 const scaleReplicasPath = ['spec', 'replicas'];
 const isFieldSet = (value: unknown): value is FieldSet => isObject(value);
@@ -21,7 +21,7 @@ const keyOf = ({ manager, operation, subresource }: ManagedFieldsEntry) =>
 
 function replicaManagersOf({ metadata }: KubeObject, replicasPathOf: ReplicasPath): ManagedFieldsEntry[] {
   return (metadata.managedFields ?? []).filter(
-    (entry) => !isEmpty(intersection(fieldsIn(entry), setOf(replicasPathOf(entry.apiVersion)))),
+    (entry) => !isEmpty(intersection(fieldsIn(entry), fieldSetOfPath(replicasPathOf(entry.apiVersion)))),
   );
 }
 
@@ -30,7 +30,7 @@ export function managedFieldsOfScale(object: KubeObject, replicasPathOf: Replica
   return replicaManagersOf(object, replicasPathOf).map((entry) => ({
     ...entry,
     apiVersion: 'autoscaling/v1',
-    fieldsV1: setOf(scaleReplicasPath),
+    fieldsV1: fieldSetOfPath(scaleReplicasPath),
   }));
 }
 
@@ -48,12 +48,12 @@ export function managedFieldsFromScale(
   );
   const existingEntries = (object.metadata.managedFields ?? []).map((entry) => {
     const setOperation = scaleEntries.delete(keyOf(entry)) ? union : difference;
-    return { ...entry, fieldsV1: setOperation(fieldsIn(entry), setOf(replicasPathOf(entry.apiVersion))) };
+    return { ...entry, fieldsV1: setOperation(fieldsIn(entry), fieldSetOfPath(replicasPathOf(entry.apiVersion))) };
   });
   const addedEntries = [...scaleEntries.values()].map(({ time: _time, ...entry }) => ({
     ...entry,
     apiVersion: object.apiVersion,
-    fieldsV1: setOf(replicasPathOf(object.apiVersion)),
+    fieldsV1: fieldSetOfPath(replicasPathOf(object.apiVersion)),
   }));
   const sortKey = ({ operation }: ManagedFieldsEntry) => Number(operation === 'Update');
   return [...addedEntries, ...existingEntries]

@@ -15,7 +15,7 @@ export function strategicMergePatch(typeName: string, target: unknown, patch: un
   return mergeObject(typeName, isObject(target) ? target : {}, patch);
 }
 
-const setOrder = '$setElementOrder/';
+const setOrderPrefix = '$setElementOrder/';
 const deleteFromListPrefix = '$deleteFromPrimitiveList/';
 
 function mergeObject(typeName: string | undefined, target: JsonObject, patch: JsonObject): JsonObject {
@@ -38,8 +38,8 @@ function mergeObject(typeName: string | undefined, target: JsonObject, patch: Js
     else result[key] = mergeField(fields?.get(key), result[key], value, orderOf(patch, key));
   }
   for (const directiveKey of Object.keys(patch)) {
-    if (!directiveKey.startsWith(setOrder)) continue;
-    const key = directiveKey.slice(setOrder.length);
+    if (!directiveKey.startsWith(setOrderPrefix)) continue;
+    const key = directiveKey.slice(setOrderPrefix.length);
     const order = orderOf(patch, key);
     const list = result[key];
     if (order === undefined || Object.hasOwn(patch, key) || !Array.isArray(list)) continue;
@@ -62,10 +62,10 @@ function retainedKeys(patch: JsonObject): ReadonlySet<string> | undefined {
   if (keys === undefined) return undefined;
   if (!isStringArray(keys)) throw statusErrors.badRequest('invalid patch format of retainKeys');
   const keysToRetain = new Set(keys);
-  const unlisted = Object.entries(patch).filter(
+  const unlistedFields = Object.entries(patch).filter(
     ([key, value]) => !key.startsWith('$') && value !== null && !keysToRetain.has(key),
   );
-  if (unlisted.length > 0) throw statusErrors.badRequest('invalid patch format of retainKeys');
+  if (unlistedFields.length > 0) throw statusErrors.badRequest('invalid patch format of retainKeys');
   return keysToRetain;
 }
 
@@ -74,7 +74,7 @@ function isStringArray(value: unknown): value is string[] {
 }
 
 function orderOf(patch: JsonObject, key: string): readonly unknown[] | undefined {
-  const order = patch[`${setOrder}${key}`];
+  const order = patch[`${setOrderPrefix}${key}`];
   if (order === undefined) return undefined;
   if (!Array.isArray(order)) throw statusErrors.badRequest('invalid patch format of setElementOrder list');
   return order;
@@ -119,13 +119,13 @@ function mergeList(
   if (items.length !== patch.length) throw statusErrors.badRequest(`${field.name} is a list of objects`);
   if (items.some((item) => item.$patch === 'merge'))
     throw apiError('', 'merging lists cannot yet be specified in the patch');
-  const toMerge = items.filter((item) => directiveOf(item) === 'merge');
-  if (items.some((item) => item.$patch === 'replace')) return toMerge.map(withoutDirectives);
+  const itemsToMerge = items.filter((item) => directiveOf(item) === 'merge');
+  if (items.some((item) => item.$patch === 'replace')) return itemsToMerge.map(withoutDirectives);
   for (const item of items) {
     if (item[mergeKey] !== undefined && item[mergeKey] !== null) continue;
     throw apiError('', `map: ${goText(item)} does not contain declared merge key: ${mergeKey}`);
   }
-  assertInOrder(toMerge, order, mergeKey);
+  assertInOrder(itemsToMerge, order, mergeKey);
   const typeName = field.type.is === 'list' && field.type.of.is === 'object' ? field.type.of.name : undefined;
   const indexInDeleted = createIndexLookup(
     items.filter((item) => item.$patch === 'delete'),
@@ -133,18 +133,18 @@ function mergeList(
   );
   const liveItems = current.filter((element) => !(isObject(element) && indexInDeleted(element) >= 0));
   const indexInLive = createIndexLookup(liveItems, mergeKey);
-  const indexInPatch = createIndexLookup(toMerge, mergeKey);
+  const indexInPatch = createIndexLookup(itemsToMerge, mergeKey);
   const result = [...liveItems];
   /** For each new merge key, the position at which the patch's first item with that key was added. */
   const addedPositions = new Map<number, number>();
-  for (const item of toMerge) {
+  for (const item of itemsToMerge) {
     const [liveAt, patchAt] = [indexInLive(item), indexInPatch(item)];
     const at = liveAt >= 0 ? liveAt : (addedPositions.get(patchAt) ?? result.length);
     const existingItem = result[at];
     result[at] = isObject(existingItem) ? mergeObject(typeName, existingItem, item) : withoutDirectives(item);
     if (liveAt < 0) addedPositions.set(patchAt, at);
   }
-  return sortMergedList(result, order ?? toMerge, liveItems, mergeKey);
+  return sortMergedList(result, order ?? itemsToMerge, liveItems, mergeKey);
 }
 
 function createKeyGetter(mergeKey: string | undefined): (item: unknown) => unknown {

@@ -59,16 +59,16 @@ export function selectorText(selector: LabelSelector | undefined): string {
   return labelSelectorText(selector ?? {}) || noneText;
 }
 
-export const unset = '<unset>';
+export const unsetText = '<unset>';
 
 export const booleanType = { type: 'boolean' } as const;
 
 /** Containers and images of a pod template. */
 export function templateColumns<T extends KubeObject>(
-  template: (object: T) => PodSpec | undefined,
+  podSpecOf: (object: T) => PodSpec | undefined,
 ): Column[] {
   return [
-    column<T>('Containers', (object) => containerFieldText(template(object), 'name'), wide),
-    column<T>('Images', (object) => containerFieldText(template(object), 'image'), wide),
+    column<T>('Containers', (object) => containerFieldText(podSpecOf(object), 'name'), wide),
+    column<T>('Images', (object) => containerFieldText(podSpecOf(object), 'image'), wide),
   ];
 }

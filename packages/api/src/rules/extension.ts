@@ -3,8 +3,8 @@ import type { RuleTable } from './contract.js';
 const matchPolicies = ['Equivalent', 'Exact'];
 const failurePolicies = ['Fail', 'Ignore'];
 const reinvocationPolicies = ['IfNeeded', 'Never'];
-const selectors = { matchPolicy: 'Equivalent', namespaceSelector: {}, objectSelector: {} };
-const webhook = { failurePolicy: 'Fail', ...selectors, timeoutSeconds: 10 };
+const matchDefaults = { matchPolicy: 'Equivalent', namespaceSelector: {}, objectSelector: {} };
+const webhookDefaults = { failurePolicy: 'Fail', ...matchDefaults, timeoutSeconds: 10 };
 const webhookEnums = {
   failurePolicy: failurePolicies,
   matchPolicy: matchPolicies,
@@ -22,11 +22,11 @@ const serviceReferenceRules = { defaults: { port: 443 } } as const;
 /** Defaults and enum values for admissionregistration, apiextensions, apiregistration and flowcontrol. */
 export const extensionRules: RuleTable = {
   'admissionregistration.v1.MutatingWebhook': {
-    defaults: { ...webhook, reinvocationPolicy: 'Never' },
+    defaults: { ...webhookDefaults, reinvocationPolicy: 'Never' },
     enums: { ...webhookEnums, reinvocationPolicy: reinvocationPolicies },
   },
   'admissionregistration.v1.ValidatingWebhook': {
-    defaults: webhook,
+    defaults: webhookDefaults,
     enums: webhookEnums,
   },
   'admissionregistration.v1.RuleWithOperations': operationRules,
@@ -36,7 +36,7 @@ export const extensionRules: RuleTable = {
   },
   'admissionregistration.v1.ServiceReference': serviceReferenceRules,
   'admissionregistration.v1.MatchResources': {
-    defaults: selectors,
+    defaults: matchDefaults,
     enums: { matchPolicy: matchPolicies },
   },
   'admissionregistration.v1.ValidatingAdmissionPolicySpec': {

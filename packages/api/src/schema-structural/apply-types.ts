@@ -17,7 +17,7 @@ import {
 } from './model.js';
 
 const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
-const untyped: FieldType = { is: 'scalar', scalar: 'any' };
+const anyType: FieldType = { is: 'scalar', scalar: 'any' };
 
 /**
  * Registers the object types of a CRD schema in the type registry (schema.ts), with names that begin with
@@ -27,13 +27,13 @@ const untyped: FieldType = { is: 'scalar', scalar: 'any' };
  */
 export function defineSchemaTypes(name: string, schema: Schema): () => void {
   const definedNames: string[] = [];
-  const typeOf = (subschema: Schema, typeName: string): FieldType => {
-    if (isIntOrString(subschema)) return untyped;
+  const defineFieldType = (subschema: Schema, typeName: string): FieldType => {
+    if (isIntOrString(subschema)) return anyType;
     const itemSchema = itemsOf(subschema);
     const mapValueSchema = additionalPropertiesOf(subschema);
     const isAtomic = subschema['x-kubernetes-map-type'] === 'atomic';
-    if (itemSchema !== undefined) return { is: 'list', of: typeOf(itemSchema, `${typeName}[]`) };
-    if (mapValueSchema !== undefined) return { is: 'map', of: typeOf(mapValueSchema, `${typeName}{}`), isAtomic };
+    if (itemSchema !== undefined) return { is: 'list', of: defineFieldType(itemSchema, `${typeName}[]`) };
+    if (mapValueSchema !== undefined) return { is: 'map', of: defineFieldType(mapValueSchema, `${typeName}{}`), isAtomic };
     if (
       subschema.properties === undefined &&
       !isEmbedded(subschema) &&
@@ -41,7 +41,7 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
       (preservesUnknown(subschema) || subschema.additionalProperties === true)
     )
       return deducedType;
-    if (subschema.type !== 'object') return subschema.type === undefined ? deducedType : scalarOf(subschema);
+    if (subschema.type !== 'object') return subschema.type === undefined ? deducedType : scalarTypeOf(subschema);
     defineObject(subschema, typeName, isEmbedded(subschema));
     return { is: 'object', name: typeName, isAtomic };
   };
@@ -49,7 +49,7 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
     definedNames.push(typeName);
     defineType(typeName, (): ObjectType => {
       const fields = propertiesOf(subschema).map(([field, property]) =>
-        buildField(field, property, typeOf(property, `${typeName}.${field}`)),
+        buildField(field, property, defineFieldType(property, `${typeName}.${field}`)),
       );
       const implicitFields = isResource ? resourceFields : [];
       return new Map([...fields, ...implicitFields].map((field) => [field.name, field]));
@@ -59,11 +59,11 @@ export function defineSchemaTypes(name: string, schema: Schema): () => void {
   return () => unregisterTypes(definedNames);
 }
 
-function scalarOf({ type, format }: Schema): FieldType {
+function scalarTypeOf({ type, format }: Schema): FieldType {
   if (type === 'integer') return { is: 'scalar', scalar: 'int64' };
   // A string with a format stays untyped, because CEL may treat it as a time, a duration or bytes.
   const isPlainScalar = type === 'number' || type === 'boolean' || (type === 'string' && format === undefined);
-  return isPlainScalar ? { is: 'scalar', scalar: type } : untyped;
+  return isPlainScalar ? { is: 'scalar', scalar: type } : anyType;
 }
 
 function buildField(name: string, schema: Schema, type: FieldType): Field {
@@ -82,7 +82,7 @@ function buildField(name: string, schema: Schema, type: FieldType): Field {
 }
 
 const resourceFields: readonly Field[] = [
-  buildField('apiVersion', { type: 'string' }, untyped),
-  buildField('kind', { type: 'string' }, untyped),
+  buildField('apiVersion', { type: 'string' }, anyType),
+  buildField('kind', { type: 'string' }, anyType),
   buildField('metadata', { type: 'object' }, { is: 'object', name: metadataType }),
 ];

@@ -26,11 +26,11 @@ export function conversionErrors(
       'spec.conversion.strategy',
       'should not be set when strategy is not set to Webhook',
     ];
-    const unknown = strategy
+    const strategyError = strategy
       ? fieldErrors.notSupported(field, strategy, ['None', 'Webhook'])
       : fieldErrors.required(field);
     return [
-      ...(strategy === 'None' ? [] : [unknown]),
+      ...(strategy === 'None' ? [] : [strategyError]),
       ...(clientConfig === undefined ? [] : [fieldErrors.forbidden(clientConfigField, detail)]),
       ...(conversionReviewVersions.length === 0 ? [] : [fieldErrors.forbidden(versionsField, detail)]),
     ];

@@ -5,11 +5,11 @@ import { resolveFieldPath } from './path.js';
 
 /** Checks that a CRD's schema uses only the features of OpenAPI that Kubernetes supports. */
 
-const types = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
+const supportedTypes = ['array', 'boolean', 'integer', 'number', 'object', 'string'];
 const listTypes = ['atomic', 'set', 'map'];
 const mapTypes = ['atomic', 'granular'];
 const supportedReasons = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'];
-const unsupported = [
+const unsupportedKeywords = [
   'id',
   'additionalItems',
   'patternProperties',
@@ -31,19 +31,19 @@ interface SchemaLocation {
 /** Whether the schema uses an unsupported keyword. If so, the structural checks are skipped. */
 export function hasUnsupportedKeyword(schema: Schema): boolean {
   return (
-    unsupported.some((name) => schema[name] !== undefined) ||
+    unsupportedKeywords.some((name) => schema[name] !== undefined) ||
     schema.$schema !== undefined ||
     Array.isArray(schema.items) ||
     schema['x-kubernetes-preserve-unknown-fields'] === false
   );
 }
 
-export function usageErrors(schema: Schema, location: SchemaLocation): FieldError[] {
+export function schemaFeatureErrors(schema: Schema, location: SchemaLocation): FieldError[] {
   const { path } = location;
   return [
     ...keywordErrors(schema, location),
     ...childSchemas(schema).flatMap(([relativePath, subschema]) =>
-      usageErrors(subschema, childLocation(schema, location, relativePath)),
+      schemaFeatureErrors(subschema, childLocation(schema, location, relativePath)),
     ),
     ...extensionErrors(schema, path),
     ...(schema['x-kubernetes-validations'] === undefined ? [] : ruleErrors(schema, path)),
@@ -65,10 +65,10 @@ function childLocation(
 
 function* keywordErrors(schema: Schema, { path, isMeta, noDefaultsReason }: SchemaLocation): Iterable<FieldError> {
   const { type, additionalProperties = true } = schema;
-  if (type && !types.includes(type)) yield notSupported(`${path}.type`, type, types);
+  if (type && !supportedTypes.includes(type)) yield notSupported(`${path}.type`, type, supportedTypes);
   if (schema.default !== undefined && noDefaultsReason)
     yield forbidden(`${path}.default`, `must not be set ${noDefaultsReason}`);
-  for (const name of unsupported)
+  for (const name of unsupportedKeywords)
     if (schema[name] !== undefined && schema[name] !== '')
       yield forbidden(`${path}.${name}`, `${name} is not supported`);
   if (type === 'null')

@@ -1,7 +1,7 @@
 import type { FieldError } from '../contract.js';
 import { deepClone } from '../json/json.js';
 import { fieldErrors } from '../status-errors.js';
-import { hasUnsupportedKeyword, usageErrors } from './definition-features.js';
+import { hasUnsupportedKeyword, schemaFeatureErrors } from './definition-features.js';
 import { completenessErrors, structuralErrors } from './definition-structure.js';
 import { embeddedErrors } from './embedded.js';
 import { toCrdGoStruct } from './go-structs.js';
@@ -21,8 +21,8 @@ export function definitionSchemaErrors(schema: Schema, path: string, hasStatus =
     ...(schema.nullable
       ? [fieldErrors.forbidden(`${path}.nullable`, 'nullable cannot be true at the root')]
       : []),
-    ...(subschemas.some(hasUnsupportedKeyword) ? [] : structureErrors(schema, path)),
-    ...usageErrors(schema, { path, isRoot: true }),
+    ...(subschemas.some(hasUnsupportedKeyword) ? [] : structureAndDefaultErrors(schema, path)),
+    ...schemaFeatureErrors(schema, { path, isRoot: true }),
   ];
   if (errors.length > 0 || !subschemas.some(({ $schema }) => $schema)) return errors;
   return [fieldErrors.invalid(path, '', "OpenAPIV3Schema 'schema' is not supported")];
@@ -38,10 +38,10 @@ const allowedRootFields =
  * such as anyOf that could constrain the status.
  */
 function statusRootErrors(schema: Schema, path: string): FieldError[] {
-  const where = 'at the root of the schema if the status subresource is enabled';
+  const locationText = 'at the root of the schema if the status subresource is enabled';
   if (schema.type && schema.type !== 'object')
     return [
-      fieldErrors.invalid(`${path}.type`, schema.type, `only "object" is allowed as the type ${where}`),
+      fieldErrors.invalid(`${path}.type`, schema.type, `only "object" is allowed as the type ${locationText}`),
     ];
   const fields = Object.entries(toCrdGoStruct('schema', { ...schema, properties: undefined }));
   if (fields.every(([name, value]) => !value || allowedRootFields.split(' ').includes(name))) return [];
@@ -49,12 +49,12 @@ function statusRootErrors(schema: Schema, path: string): FieldError[] {
     fieldErrors.invalid(
       path,
       toCrdGoStruct('schema', schema),
-      `only [${allowedRootFields}] fields are allowed ${where}`,
+      `only [${allowedRootFields}] fields are allowed ${locationText}`,
     ),
   ];
 }
 
-function structureErrors(schema: Schema, path: string): FieldError[] {
+function structureAndDefaultErrors(schema: Schema, path: string): FieldError[] {
   const errors = [...structuralErrors(schema, 'root', path), ...completenessErrors(schema, path)].sort((a, b) =>
     `${a.field}: ${a.message}` < `${b.field}: ${b.message}` ? -1 : 1,
   );

@@ -37,7 +37,7 @@ export function structuralErrors(schema: Schema, level: Level, path: string): Fi
   if (mapValueSchema !== undefined)
     errors.push(...structuralErrors(mapValueSchema, 'field', `${path}.additionalProperties`));
   errors.push(...extensionConflictErrors(schema, path));
-  errors.push(...valueRuleErrors(schema, path));
+  errors.push(...valueValidationErrors(schema, path));
   if (isEmbedded(schema) && type !== 'object') {
     const detail = 'must be object if x-kubernetes-embedded-resource is true';
     errors.push(
@@ -120,7 +120,7 @@ function resourceFieldErrors(schema: Schema, level: Level, path: string): FieldE
 }
 
 /** Checks anyOf, allOf, oneOf and not, which may only restrict values. */
-function valueRuleErrors(schema: Schema, path: string): FieldError[] {
+function valueValidationErrors(schema: Schema, path: string): FieldError[] {
   const errors: FieldError[] = [];
   const skipAnyOf = deepEqual(schema.anyOf, intOrStringAnyOf);
   const skipAllOf = deepEqual(schema.allOf?.[0]?.anyOf, intOrStringAnyOf);
@@ -175,7 +175,7 @@ const forbiddenInBranches: readonly (readonly [keyof Schema, string])[] = [
 ];
 
 function branchErrors(schema: Schema, path: string): FieldError[] {
-  const errors = valueRuleErrors(schema, path);
+  const errors = valueValidationErrors(schema, path);
   const itemSchema = itemsOf(schema);
   if (itemSchema !== undefined) errors.push(...branchErrors(itemSchema, `${path}.items`));
   for (const [name, property] of propertiesOf(schema))
@@ -212,27 +212,27 @@ export function completenessErrors(schema: Schema, path: string): FieldError[] {
 
 function branchCompletenessErrors(
   branchSchema: Schema,
-  structure: Schema | undefined,
+  outerSchema: Schema | undefined,
   path: string,
   branchPath: string,
 ): FieldError[] {
-  if (structure === undefined) return [fieldErrors.required(path, `because it is defined in ${branchPath}`)];
+  if (outerSchema === undefined) return [fieldErrors.required(path, `because it is defined in ${branchPath}`)];
   const errors: FieldError[] = [];
   const itemSchema = itemsOf(branchSchema);
   if (itemSchema !== undefined)
-    errors.push(...branchCompletenessErrors(itemSchema, itemsOf(structure), `${path}.items`, `${branchPath}.items`));
+    errors.push(...branchCompletenessErrors(itemSchema, itemsOf(outerSchema), `${path}.items`, `${branchPath}.items`));
   for (const [name, property] of propertiesOf(branchSchema))
     errors.push(
       ...branchCompletenessErrors(
         property,
-        propertyOf(structure, name) ?? undefined,
+        propertyOf(outerSchema, name) ?? undefined,
         `${path}.properties[${name}]`,
         `${branchPath}.properties[${name}]`,
       ),
     );
   for (const name of ['allOf', 'anyOf', 'oneOf'] as const)
     for (const [index, branch] of (branchSchema[name] ?? []).entries())
-      errors.push(...branchCompletenessErrors(branch, structure, path, `${branchPath}.${name}[${index}]`));
-  if (branchSchema.not !== undefined) errors.push(...branchCompletenessErrors(branchSchema.not, structure, path, `${branchPath}.not`));
+      errors.push(...branchCompletenessErrors(branch, outerSchema, path, `${branchPath}.${name}[${index}]`));
+  if (branchSchema.not !== undefined) errors.push(...branchCompletenessErrors(branchSchema.not, outerSchema, path, `${branchPath}.not`));
   return errors;
 }

@@ -16,14 +16,14 @@ type VersionFields = Pick<Version, (typeof versionFieldNames)[number]>;
 /**
  * Kubernetes moves a field that is equal in all versions of a CRD up to `spec`, and reports its errors there.
  */
-export function splitShared(versions: readonly Version[]): { shared: VersionFields; perVersion: Version[] } {
-  const shared: VersionFields = { ...versions[0] };
+export function splitSharedFields(versions: readonly Version[]): { sharedFields: VersionFields; perVersion: Version[] } {
+  const sharedFields: VersionFields = { ...versions[0] };
   const perVersion = versions.map((version) => ({ ...version }));
   for (const name of versionFieldNames) {
-    const isShared = versions.every((version) => deepEqual(version[name], shared[name]));
-    for (const versionFields of isShared ? perVersion : [shared]) delete versionFields[name];
+    const isShared = versions.every((version) => deepEqual(version[name], sharedFields[name]));
+    for (const versionFields of isShared ? perVersion : [sharedFields]) delete versionFields[name];
   }
-  return { shared, perVersion };
+  return { sharedFields, perVersion };
 }
 
 const schemaPath = (path: string) => `${path}.${path === 'spec' ? 'validation' : 'schema'}.openAPIV3Schema`;
@@ -33,8 +33,8 @@ const schemaPath = (path: string) => `${path}.${path === 'spec' ? 'validation' :
  * returned once.
  */
 export function versionSchemas(versions: readonly Version[]): { schema: Schema; path: string }[] {
-  const { shared, perVersion } = splitShared(versions);
-  return [shared, ...perVersion].flatMap((versionFields, at) => {
+  const { sharedFields, perVersion } = splitSharedFields(versions);
+  return [sharedFields, ...perVersion].flatMap((versionFields, at) => {
     const schema = versionFields.schema?.openAPIV3Schema;
     return schema === undefined
       ? []
@@ -49,7 +49,7 @@ export function versionFieldErrors(versionFields: VersionFields, path: string, h
     ...(schema === undefined ? [] : definitionSchemaErrors(schema, schemaPath(path), hasStatus)),
     ...scaleErrors(versionFields, `${path}.subresources.scale`),
     ...columnErrors(versionFields, `${path}.additionalPrinterColumns`),
-    ...selectableErrors(versionFields, `${path}.selectableFields`),
+    ...selectableFieldErrors(versionFields, `${path}.selectableFields`),
   ];
 }
 
@@ -87,9 +87,9 @@ const scaleRoots = [
 function scaleErrors({ subresources }: VersionFields, path: string): FieldError[] {
   const scale = subresources?.scale;
   if (scale === undefined) return [];
-  return scaleRoots.flatMap(([name, valid, rootsText]) => {
+  return scaleRoots.flatMap(([name, validPattern, rootsText]) => {
     const [field, value] = [`${path}.${name}`, scale[name] ?? ''];
-    if (valid.test(value)) return [];
+    if (validPattern.test(value)) return [];
     return (
       simplePathError(field, value) ??
       fieldErrors.invalid(field, value, `should be a json path under ${rootsText}`)
@@ -114,15 +114,15 @@ function* columnErrors({ additionalPrinterColumns = [] }: VersionFields, path: s
   }
 }
 
-function* selectableErrors(
+function* selectableFieldErrors(
   { selectableFields = [], schema }: VersionFields,
   path: string,
 ): Iterable<FieldError> {
   if (selectableFields.length === 0) return;
   const rootSchema = schema?.openAPIV3Schema;
   if (rootSchema === undefined) {
-    const when = path.includes('[') ? '`version.schema.openAPIV3Schema` is not' : 'validations.schema is';
-    return yield fieldErrors.invalid(path, '', `may only be set when ${when} included`);
+    const conditionText = path.includes('[') ? '`version.schema.openAPIV3Schema` is not' : 'validations.schema is';
+    return yield fieldErrors.invalid(path, '', `may only be set when ${conditionText} included`);
   }
   const seenPaths = new Set<string>();
   for (const [at, { jsonPath = '' }] of selectableFields.entries()) {

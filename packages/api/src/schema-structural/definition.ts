@@ -5,7 +5,7 @@ import { immutableErrors } from '../validate/common.js';
 import { dns1035Label, dnsSubdomain } from '../validate/formats.js';
 import { approvalErrors } from './definition-approval.js';
 import { conversionErrors } from './definition-conversion.js';
-import { deprecationErrors, splitShared, versionFieldErrors, versionSchemas } from './definition-version.js';
+import { deprecationErrors, splitSharedFields, versionFieldErrors, versionSchemas } from './definition-version.js';
 import { kindErrors } from './embedded.js';
 import { isKnownFormat } from './formats.js';
 import { toCrdGoStruct } from './go-structs.js';
@@ -85,7 +85,7 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
       true,
       'must be false in order to use defaults in the schema',
     );
-  const { shared, perVersion } = splitShared(versions);
+  const { sharedFields, perVersion } = splitSharedFields(versions);
   const hasStatusByVersion = versions.map(({ subresources }) => subresources?.status !== undefined);
   for (const [at, version] of perVersion.entries()) {
     const path = `spec.versions[${at}]`;
@@ -101,13 +101,13 @@ function* specErrors(spec: Spec): Iterable<FieldError> {
     );
   if (new Set(perVersion.map(({ name }) => name)).size < perVersion.length)
     yield versionsError('must contain unique version names');
-  if (perVersion.filter(({ storage }) => storage).length !== 1)
+  if (perVersion.filter(({ storage: storageVersions }) => storageVersions).length !== 1)
     yield versionsError('must have exactly one version marked as storage version');
   if (perVersion[0]?.name) yield* dnsLabelErrors('spec.version', perVersion[0].name);
   for (const name of ['plural', 'singular', 'kind', 'listKind'] as const)
     if (!names[name]) yield fieldErrors.required(`spec.names.${name}`);
   yield* namesErrors(names, 'spec.names');
-  yield* versionFieldErrors(shared, 'spec', hasStatusByVersion.includes(true));
+  yield* versionFieldErrors(sharedFields, 'spec', hasStatusByVersion.includes(true));
 }
 
 function dnsLabelErrors(field: string, name: string): FieldError[] {
@@ -132,13 +132,13 @@ function* storedVersionErrors({
   status,
 }: CustomResourceDefinition): Iterable<FieldError> {
   const field = 'status.storedVersions';
-  const storage = versions.filter((version) => version.storage).map(({ name }) => name);
-  const stored = status?.storedVersions?.length ? status.storedVersions : storage.slice(0, 1);
-  if (stored.length === 0) yield fieldErrors.invalid(field, null, 'must have at least one stored version');
-  for (const name of storage)
-    if (!stored.includes(name))
-      yield fieldErrors.invalid(field, stored, `must have the storage version ${name}`);
-  for (const [at, name] of stored.entries()) {
+  const storageVersions = versions.filter((version) => version.storage).map(({ name }) => name);
+  const storedVersions = status?.storedVersions?.length ? status.storedVersions : storageVersions.slice(0, 1);
+  if (storedVersions.length === 0) yield fieldErrors.invalid(field, null, 'must have at least one stored version');
+  for (const name of storageVersions)
+    if (!storedVersions.includes(name))
+      yield fieldErrors.invalid(field, storedVersions, `must have the storage version ${name}`);
+  for (const [at, name] of storedVersions.entries()) {
     if (versions.some((version) => version.name === name)) continue;
     const detail =
       `missing from spec.versions; ${name} was previously a storage version, and must remain in spec.versions until ` +

@@ -8,7 +8,7 @@ import { checkMetadata } from '../validate/metadata.js';
 import { additionalPropertiesOf, isEmbedded, itemsOf, propertyOf, type Schema } from './model.js';
 
 const metadataType = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
-const typeFields = ['apiVersion', 'kind'];
+const typeMetaFields = ['apiVersion', 'kind'];
 
 type Check = (object: JsonObject, path: string) => Iterable<FieldError>;
 
@@ -44,7 +44,7 @@ function checkEmbeddedObjects(schema: Schema | undefined, value: unknown, path: 
 }
 
 function* typeErrors(object: JsonObject, path: string): Iterable<FieldError> {
-  for (const name of typeFields)
+  for (const name of typeMetaFields)
     if (object[name] !== undefined && typeof object[name] !== 'string')
       yield fieldErrors.invalid(`${path}.${name}`, object[name], 'must be a string');
   try {
@@ -65,7 +65,7 @@ function decodeMetadata({ metadata }: JsonObject): ObjectMeta {
 
 function* objectErrors(object: JsonObject, path: string): Iterable<FieldError> {
   const { apiVersion, kind } = object;
-  for (const name of typeFields) {
+  for (const name of typeMetaFields) {
     if (object[name] === undefined) yield fieldErrors.required(`${path}.${name}`);
     if (object[name] === '') yield fieldErrors.invalid(`${path}.${name}`, '', 'must not be empty');
   }

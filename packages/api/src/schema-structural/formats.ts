@@ -1,6 +1,6 @@
 import { durationMs } from '@kubelab/world/duration';
 import { getField } from '../json/json.js';
-import { isIP, parseCidr, standardCidr, standardIp } from '../values/ip.js';
+import { isIP, parseCidr, canonicalCidr, standardIp } from '../values/ip.js';
 
 /**
  * The string formats that Kubernetes validates in custom resources (go-openapi's strfmt). Other formats are
@@ -15,15 +15,15 @@ const validatorsByFormat: Readonly<Record<string, (text: string) => boolean>> = 
   duration: isDuration,
   password: () => true,
   byte: (text) => text.length % 4 === 0 && /^[A-Za-z0-9+/]+={0,2}$/.test(text),
-  uuid: (text) => uuid('[0-9a-f]').test(text),
-  uuid3: (text) => uuid('3').test(text),
-  uuid4: (text) => uuid('4', '[89ab]').test(text),
-  uuid5: (text) => uuid('5', '[89ab]').test(text),
+  uuid: (text) => uuidPattern('[0-9a-f]').test(text),
+  uuid3: (text) => uuidPattern('3').test(text),
+  uuid4: (text) => uuidPattern('4', '[89ab]').test(text),
+  uuid5: (text) => uuidPattern('5', '[89ab]').test(text),
   email: isEmail,
   hostname: isHostname,
   ipv4: (text) => text.includes('.') && isIP(standardIp(text)) !== 0,
   ipv6: (text) => isIP(text) === 6 && !text.includes('%'),
-  cidr: (text) => parseCidr(standardCidr(text)) !== undefined,
+  cidr: (text) => parseCidr(canonicalCidr(text)) !== undefined,
   mac: (text) =>
     [12, 16, 40].includes(text.replace(/[:.-]/g, '').length) &&
     /^(xx(:xx)+|xx(-xx)+|xxxx(\.xxxx)+)$/.test(text.replaceAll('x', '?').replace(/[\da-f]/gi, 'x')),
@@ -54,7 +54,7 @@ export function matchesFormat(format: string, text: string): boolean {
   return validatorOf(format)?.(text) ?? true;
 }
 
-function uuid(version: string, variant = '[0-9a-f]'): RegExp {
+function uuidPattern(version: string, variant = '[0-9a-f]'): RegExp {
   return new RegExp(
     `^[0-9a-f]{8}-?[0-9a-f]{4}-?${version}[0-9a-f]{3}-?${variant}[0-9a-f]{3}-?[0-9a-f]{12}$`,
     'i',

@@ -2,7 +2,7 @@ import { isObject, type JsonObject } from '../json/json.js';
 
 /**
  * The fields of the Go structs that CRD validation errors print. Each entry starts with a character that
- * selects its zero value in `zeros`, and may end with the layout of a nested struct. For example,
+ * selects its zero value in `zeroValueByPrefix`, and may end with the layout of a nested struct. For example,
  * `*Scale:scale` is the field Scale, which is null when unset and is printed with the layout `scale`.
  */
 const layouts = {
@@ -25,7 +25,7 @@ const layouts = {
 };
 type Layout = keyof typeof layouts;
 
-const zeros: JsonObject = { "'": '', '!': false, 0: 0, '*': null };
+const zeroValueByPrefix: JsonObject = { "'": '', '!': false, 0: 0, '*': null };
 const isLayout = (name: string): name is Layout => Object.hasOwn(layouts, name);
 
 /** Returns a part of a CRD as Kubernetes prints it in an error. */
@@ -37,7 +37,7 @@ export function toCrdGoStruct(layout: Layout, part: object): JsonObject {
     layouts[layout].split(' ').map((field) => {
       const [name = '', nestedLayout = ''] = field.slice(1).split(':');
       const value: unknown = valuesByName.get(name.toLowerCase());
-      if (value === undefined) return [name, zeros[field.charAt(0)]];
+      if (value === undefined) return [name, zeroValueByPrefix[field.charAt(0)]];
       return [name, isLayout(nestedLayout) ? toNestedStruct(name, nestedLayout, value) : value];
     }),
   );

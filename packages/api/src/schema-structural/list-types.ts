@@ -24,9 +24,9 @@ export function listTypeErrors(schema: Schema, value: unknown, path: string): Fi
 }
 
 function duplicateErrors(schema: Schema, list: readonly unknown[], path: string): FieldError[] {
-  const type = schema['x-kubernetes-list-type'];
-  if (type !== 'set' && type !== 'map') return [];
-  const nonObjectIndex = type === 'map' ? list.findIndex((item) => item !== null && !isObject(item)) : -1;
+  const listType = schema['x-kubernetes-list-type'];
+  if (listType !== 'set' && listType !== 'map') return [];
+  const nonObjectIndex = listType === 'map' ? list.findIndex((item) => item !== null && !isObject(item)) : -1;
   if (nonObjectIndex >= 0)
     return [
       fieldErrors.invalid(
@@ -37,7 +37,7 @@ function duplicateErrors(schema: Schema, list: readonly unknown[], path: string)
     ];
   const countsByKey = new Map<string, number>();
   return list.flatMap((item, at) => {
-    const key = type === 'map' ? (isObject(item) ? listKeyOf(schema, item) : undefined) : item;
+    const key = listType === 'map' ? (isObject(item) ? listKeyOf(schema, item) : undefined) : item;
     if (key === undefined) return [];
     const keyText = canonicalKey(key);
     const timesSeen = countsByKey.get(keyText) ?? 0;

@@ -70,7 +70,7 @@ function checkType(schema: Schema, value: unknown, path: string, { errors }: Che
   const { format = '' } = schema;
   const goFormat = isKnownFormat(format) ? goFormats[actual] : undefined;
   errors.push(
-    goFormat === undefined ? typeInvalid(path, types.join(','), actual) : typeInvalid(path, format, goFormat),
+    goFormat === undefined ? typeError(path, types.join(','), actual) : typeError(path, format, goFormat),
   );
 }
 
@@ -85,7 +85,7 @@ const goFormats: Readonly<Record<string, string>> = {
   object: '',
 };
 
-function typeInvalid(path: string, expected: string, actual: string): FieldError {
+function typeError(path: string, expected: string, actual: string): FieldError {
   const quotedValue = JSON.stringify(actual);
   return {
     reason: 'FieldValueTypeInvalid',
@@ -129,14 +129,14 @@ function checkAlternatives(schema: Schema, value: unknown, path: string, result:
   }
   if (oneOf.length > 0) {
     const results = oneOf.map((branch) => checkValue(branch, value, path, undefined));
-    const valid = results.filter((outcome) => outcome.errors.length === 0);
-    const [firstValid] = valid;
-    if (valid.length !== 1) {
-      const countText = valid.length === 0 ? 'Found none valid' : `Found ${valid.length} valid alternatives`;
+    const validResults = results.filter((outcome) => outcome.errors.length === 0);
+    const [firstValid] = validResults;
+    if (validResults.length !== 1) {
+      const countText = validResults.length === 0 ? 'Found none valid' : `Found ${validResults.length} valid alternatives`;
       errors.push(compositeError(path, `must validate one and only one schema (oneOf). ${countText}`));
     }
     if (firstValid === undefined) mergeResult(result, bestMatch(results));
-    else if (valid.length === 1) mergeResult(result, firstValid);
+    else if (validResults.length === 1) mergeResult(result, firstValid);
   }
   if (allOf.length > 0) {
     const results = allOf.map((branch) => checkValue(branch, value, path, undefined));
@@ -165,7 +165,7 @@ function checkString(schema: Schema, text: string, path: string, { errors }: Che
     errors.push(invalidValueError(path, text, `should be at least ${minLength} chars long`));
   else if (pattern !== undefined && pattern !== '' && !compilePattern(pattern).test(text))
     errors.push(invalidValueError(path, text, `should match '${pattern}'`));
-  if (format !== undefined && !matchesFormat(format, text)) errors.push(typeInvalid(path, format, text));
+  if (format !== undefined && !matchesFormat(format, text)) errors.push(typeError(path, format, text));
 }
 
 function checkNumber(schema: Schema, value: number | bigint, path: string, { errors }: CheckResult): void {
@@ -218,8 +218,8 @@ function checkList(
 function checkEnum(schema: Schema, value: unknown, path: string, { errors }: CheckResult): void {
   const values = schema.enum ?? [];
   if (values.length === 0 || values.some((allowed) => deepEqual(allowed, value))) return;
-  const supported = values.map((allowed) => (typeof allowed === 'string' ? allowed : jsonText(allowed)));
-  errors.push(fieldErrors.notSupported(displayPath(path), value, supported));
+  const supportedValues = values.map((allowed) => (typeof allowed === 'string' ? allowed : jsonText(allowed)));
+  errors.push(fieldErrors.notSupported(displayPath(path), value, supportedValues));
 }
 
 function checkObject(schema: Schema, object: JsonObject, path: string, old: unknown, result: CheckResult): void {

@@ -23,13 +23,13 @@ export function compileNodeTerms(terms: readonly NodeSelectorTerm[]): NodeMatche
  * neither.
  */
 export function compileRequiredAffinity(pod: Pod): NodeMatcher | undefined {
-  const selector = Object.entries(pod.spec?.nodeSelector ?? {});
+  const selectorEntries = Object.entries(pod.spec?.nodeSelector ?? {});
   const requiredAffinity = pod.spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
-  if (selector.length === 0 && requiredAffinity === undefined) return undefined;
-  const terms = requiredAffinity === undefined ? undefined : compileNodeTerms(requiredAffinity.nodeSelectorTerms);
+  if (selectorEntries.length === 0 && requiredAffinity === undefined) return undefined;
+  const matchesTerms = requiredAffinity === undefined ? undefined : compileNodeTerms(requiredAffinity.nodeSelectorTerms);
   return (node) =>
-    selector.every(([key, value]) => node.metadata.labels?.[key] === value) &&
-    (terms === undefined || terms(node));
+    selectorEntries.every(([key, value]) => node.metadata.labels?.[key] === value) &&
+    (matchesTerms === undefined || matchesTerms(node));
 }
 
 /**

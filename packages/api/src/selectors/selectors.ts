@@ -118,7 +118,7 @@ export function parseFieldSelector(text: string): FieldRequirement[] {
     if (match === null)
       throw statusErrors.badRequest(`invalid selector: '${text}'; can't understand '${part}'`);
     const [, field = '', operator, value = ''] = match;
-    return field + value === '' ? [] : { field, equal: operator !== '!=', value: unescaped(value) };
+    return field + value === '' ? [] : { field, equal: operator !== '!=', value: unescapeValue(value) };
   });
 }
 
@@ -128,7 +128,7 @@ function splitTerms(text: string): string[] {
 }
 
 /** Commas, equals signs and backslashes must be escaped, and nothing else can be. */
-function unescaped(value: string): string {
+function unescapeValue(value: string): string {
   return value.replace(/\\.?|=/gs, (sequence) => {
     if (/^\\[,=\\]$/.test(sequence)) return sequence.slice(1);
     const detail = sequence === '=' ? 'unescaped character in value: 61' : `invalid escape sequence: ${sequence}`;
@@ -138,7 +138,7 @@ function unescaped(value: string): string {
 
 const commonFields = ['metadata.name', 'metadata.namespace'];
 /** Fields that selectors can use for a kind, besides name and namespace. */
-const selectable: Readonly<Record<string, readonly string[]>> = {
+const selectableFieldsByKind: Readonly<Record<string, readonly string[]>> = {
   Pod: [
     'spec.nodeName',
     'spec.host',
@@ -194,7 +194,7 @@ export function assertSelectable(
   { group, kind, custom, namespaced }: Pick<KindInfo, 'group' | 'kind'> & Partial<KindInfo>,
   requirements: readonly FieldRequirement[],
 ): void {
-  const kindFields = custom?.selectableFields ?? selectable[`${group} ${kind}`] ?? selectable[kind] ?? [];
+  const kindFields = custom?.selectableFields ?? selectableFieldsByKind[`${group} ${kind}`] ?? selectableFieldsByKind[kind] ?? [];
   for (const { field } of requirements) {
     // A cluster-scoped kind rejects `metadata.namespace` if it is a custom resource or has additional
     // selectable fields.
@@ -202,7 +202,7 @@ export function assertSelectable(
       field === 'metadata.name' || namespaced !== false || (kindFields.length === 0 && custom === undefined);
     if ((commonFields.includes(field) && allowsCommonField) || kindFields.includes(field)) continue;
     throw statusErrors.badRequest(
-      unsupportedField(`${group} ${kind}`, field, kindFields.length > 0 || custom !== undefined),
+      unsupportedFieldMessage(`${group} ${kind}`, field, kindFields.length > 0 || custom !== undefined),
     );
   }
 }
@@ -210,7 +210,7 @@ export function assertSelectable(
 /**
  * Kubernetes has different texts for jobs, for kinds with their own selectable fields, and for all others.
  */
-function unsupportedField(kind: string, field: string, hasKindFields: boolean): string {
+function unsupportedFieldMessage(kind: string, field: string, hasKindFields: boolean): string {
   if (kind === 'batch Job') return `field label ${JSON.stringify(field)} not supported for Job`;
   if (hasKindFields) return `field label not supported: ${field}`;
   return `${JSON.stringify(field)} is not a known field selector: only "metadata.name", "metadata.namespace"`;

@@ -17,11 +17,11 @@ export function aggregatedRules(
   const otherRoles = allRoles
     .filter(({ metadata }) => metadata.name !== role.metadata.name)
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-  const sources = selectors.flatMap((selector) =>
+  const selectedRoles = selectors.flatMap((selector) =>
     otherRoles.filter(({ metadata }) => matchesSelector(selector, metadata.labels)),
   );
   const rules: PolicyRule[] = [];
-  for (const rule of sources.flatMap((source) => source.rules ?? []))
+  for (const rule of selectedRoles.flatMap((source) => source.rules ?? []))
     if (!rules.some((existingRule) => deepEqual(existingRule, rule))) rules.push(rule);
   return rules;
 }

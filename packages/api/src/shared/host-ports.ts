@@ -27,8 +27,8 @@ export function hostPortsOf(pod: Pod): readonly HostPort[] {
 }
 
 /** Whether a requested port is already in use, with the same protocol and an overlapping address. */
-export function hostPortsConflict(requestedPorts: readonly HostPort[], taken: readonly HostPort[]): boolean {
-  return taken.length > 0 && requestedPorts.some((port) => taken.some((usedPort) => overlaps(port, usedPort)));
+export function hostPortsConflict(requestedPorts: readonly HostPort[], usedPorts: readonly HostPort[]): boolean {
+  return usedPorts.length > 0 && requestedPorts.some((port) => usedPorts.some((usedPort) => overlaps(port, usedPort)));
 }
 
 function overlaps(a: HostPort, b: HostPort): boolean {

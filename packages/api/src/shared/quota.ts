@@ -118,15 +118,15 @@ function podUsage({ metadata, spec, status }: Pod, nowMs: number): Resources {
   )
     return {};
   if (spec === undefined || status?.phase === 'Succeeded' || status?.phase === 'Failed') return {};
-  const used: Record<string, string> = { pods: '1' };
+  const usage: Record<string, string> = { pods: '1' };
   for (const [name, value] of Object.entries(podResources(spec, 'requests'))) {
-    used[`requests.${name}`] = value;
+    usage[`requests.${name}`] = value;
     const hasUnprefixedName = ['cpu', 'memory', 'ephemeral-storage'].includes(name) || name.startsWith('hugepages-');
-    if (hasUnprefixedName) used[name] = value;
+    if (hasUnprefixedName) usage[name] = value;
   }
   for (const [name, value] of Object.entries(podResources(spec, 'limits')))
-    if (isPodResource(`limits.${name}`)) used[`limits.${name}`] = value;
-  return used;
+    if (isPodResource(`limits.${name}`)) usage[`limits.${name}`] = value;
+  return usage;
 }
 
 /** Whether `spec.resources` may name the resource (KEP-2837). */
@@ -139,12 +139,12 @@ function hasPodLevelResources({ resources }: PodSpec): boolean {
 }
 
 /** Returns the resources that a pod needs. Amounts in `spec.resources` replace those of the containers. */
-export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
-  const podLevelAmounts = Object.entries(spec.resources?.[which] ?? {}).filter(([name]) => isPodLevelResource(name));
-  const amounts = { ...containerResources(spec, which), ...Object.fromEntries(podLevelAmounts) };
+export function podResources(spec: PodSpec, field: 'requests' | 'limits'): Resources {
+  const podLevelAmounts = Object.entries(spec.resources?.[field] ?? {}).filter(([name]) => isPodLevelResource(name));
+  const amounts = { ...containerResources(spec, field), ...Object.fromEntries(podLevelAmounts) };
   // A resource without a limit stays unlimited.
   const overhead = Object.entries(spec.overhead ?? {}).filter(
-    ([name]) => which === 'requests' || Object.hasOwn(amounts, name),
+    ([name]) => field === 'requests' || Object.hasOwn(amounts, name),
   );
   return addResources(amounts, Object.fromEntries(overhead));
 }
@@ -154,20 +154,20 @@ export function podResources(spec: PodSpec, which: 'requests' | 'limits'): Resou
  * up. Init containers run one at a time before them, so only the peak counts. Sidecars keep running alongside
  * all later containers (KEP-753).
  */
-export function containerResources(spec: PodSpec, which: 'requests' | 'limits'): Resources {
-  const resourcesOf = (container: Container): Resources => container.resources?.[which] ?? {};
-  let sidecars: Resources = {};
+export function containerResources(spec: PodSpec, field: 'requests' | 'limits'): Resources {
+  const resourcesOf = (container: Container): Resources => container.resources?.[field] ?? {};
+  let sidecarTotal: Resources = {};
   let initPeak: Resources = {};
   for (const container of spec.initContainers ?? []) {
     if (container.restartPolicy === 'Always') {
-      sidecars = addResources(sidecars, resourcesOf(container));
-      initPeak = maxResources(initPeak, sidecars);
-    } else initPeak = maxResources(initPeak, addResources(sidecars, resourcesOf(container)));
+      sidecarTotal = addResources(sidecarTotal, resourcesOf(container));
+      initPeak = maxResources(initPeak, sidecarTotal);
+    } else initPeak = maxResources(initPeak, addResources(sidecarTotal, resourcesOf(container)));
   }
   // A pod that is not validated yet may lack `containers`.
   const runningTotal = (spec.containers ?? []).reduce(
     (sum, container) => addResources(sum, resourcesOf(container)),
-    sidecars,
+    sidecarTotal,
   );
   return maxResources(runningTotal, initPeak);
 }
@@ -286,12 +286,12 @@ export function missingResourcesMessage(resourceNames: readonly string[], pod: P
     const rule = requiredInContainers[name];
     if (rule === undefined) return [];
     const [field, resource] = rule;
-    const withoutResource = containers.filter(
+    const lackingContainers = containers.filter(
       (container) => container.resources?.[field]?.[resource] === undefined,
     );
-    if (withoutResource.length === 0) return [];
+    if (lackingContainers.length === 0) return [];
     return [
-      `${name} for: ${[...new Set(withoutResource.map((container) => container.name))].sort().join(',')}`,
+      `${name} for: ${[...new Set(lackingContainers.map((container) => container.name))].sort().join(',')}`,
     ];
   });
   return missingEntries.length === 0 ? undefined : `must specify ${missingEntries.join('; ')}`;

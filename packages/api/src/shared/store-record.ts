@@ -9,7 +9,7 @@ import { oldestVersion } from '../version.js';
 
 const latestFormat = 2;
 
-export function storeRecord(minor: number): string {
+export function encodeFormatRecord(minor: number): string {
   return minor > oldestVersion.minor
     ? encodeDocument(latestFormat, { kubernetesMinor: minor })
     : encodeDocument(1, {});

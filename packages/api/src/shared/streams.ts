@@ -37,7 +37,7 @@ export function exitStatusOf(exitCode: number): object {
 }
 
 /** Parses a terminal size as clients send it on the resize channel: `{"Width":90,"Height":30}`. */
-export function terminalSizeOf(payload: Uint8Array): { columns: number; rows: number } | undefined {
+export function parseTerminalSize(payload: Uint8Array): { columns: number; rows: number } | undefined {
   let value: unknown;
   try {
     value = JSON.parse(new TextDecoder().decode(payload));

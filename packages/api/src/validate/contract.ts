@@ -17,7 +17,7 @@ export interface Validator<T extends KubeObject> {
   /** Checks a new object, or one that replaces `old`. */
   check?(object: Cursor<T>, old: T | undefined): void;
   /** Checks an update of the subresource `status`. */
-  status?(object: Cursor<T>, old: T): void;
+  checkStatus?(object: Cursor<T>, old: T): void;
   /** Checks an update of another subresource, such as `resize`. Default: `check`. */
-  subresource?(object: Cursor<T>, old: T, name: string): void;
+  checkSubresource?(object: Cursor<T>, old: T, name: string): void;
 }

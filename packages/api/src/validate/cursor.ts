@@ -83,22 +83,22 @@ export class Cursor<T> {
     if (this.#pathOverride !== undefined) return `${this.#pathOverride.base?.path ?? ''}${this.#pathOverride.suffix}`;
     if (this.#parent === undefined) return '';
     const parentPath = this.#parent.path;
-    if (typeof this.#pathSegment === 'number' || this.#parent.#type()?.is === 'map')
+    if (typeof this.#pathSegment === 'number' || this.#parent.#resolveType()?.is === 'map')
       return `${parentPath}[${this.#pathSegment}]`;
     return parentPath === '' ? this.#pathSegment : `${parentPath}.${this.#pathSegment}`;
   }
 
   /** The value as Kubernetes prints it. */
   get printedValue(): unknown {
-    const parentType = this.#parent === undefined ? undefined : this.#parent.#type();
+    const parentType = this.#parent === undefined ? undefined : this.#parent.#resolveType();
     if (this.value === undefined && parentType?.is === 'object')
       return unsetGoValue(parentType.name, String(this.#pathSegment));
-    return toGoValue(this.#type(), this.value);
+    return toGoValue(this.#resolveType(), this.value);
   }
 
-  #type(): FieldType | undefined {
+  #resolveType(): FieldType | undefined {
     if (this.#parent === undefined) return { is: 'object', name: String(this.#pathSegment) };
-    const parentType = this.#parent.#type();
+    const parentType = this.#parent.#resolveType();
     if (parentType === undefined || parentType.is === 'scalar') return undefined;
     return parentType.is === 'object' ? objectType(parentType.name).get(String(this.#pathSegment))?.type : parentType.of;
   }
@@ -191,8 +191,8 @@ export class Cursor<T> {
     this.errors.push(error);
   }
 
-  unsupported(supported: readonly string[]): void {
-    this.errors.push(fieldErrors.notSupported(this.path, this.printedValue, supported));
+  unsupported(supportedValues: readonly string[]): void {
+    this.errors.push(fieldErrors.notSupported(this.path, this.printedValue, supportedValues));
   }
 
   duplicate(printedValue = this.printedValue, detail = ''): void {
@@ -213,17 +213,17 @@ export class Cursor<T> {
     return details.length === 0;
   }
 
-  /** Checks that the value is in `supported`, which defaults to the field's enum values in `rules/`. */
-  oneOf(supported = this.#enumValues()): boolean {
-    if (supported.includes(this.text)) return true;
-    this.unsupported(supported);
+  /** Checks that the value is in `supportedValues`, which defaults to the field's enum values in `rules/`. */
+  oneOf(supportedValues = this.#enumValues()): boolean {
+    if (supportedValues.includes(this.text)) return true;
+    this.unsupported(supportedValues);
     return false;
   }
 
   #enumValues(): readonly string[] {
     const parent = this.#parent;
     if (parent !== undefined && typeof this.#pathSegment === 'number') return parent.#enumValues();
-    const parentType = parent === undefined ? undefined : parent.#type();
+    const parentType = parent === undefined ? undefined : parent.#resolveType();
     const values = parentType?.is === 'object' ? rulesOf(parentType.name).enums[this.#pathSegment] : undefined;
     if (values === undefined) throw new Error(`rules/ has no enum for ${this.path}`);
     return values;

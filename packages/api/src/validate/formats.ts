@@ -2,7 +2,7 @@
 export type Format = (text: string) => string[];
 
 const labelPattern = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
-const subdomainForm = `${labelPattern}(\\.${labelPattern})*`;
+const subdomainPattern = `${labelPattern}(\\.${labelPattern})*`;
 const alphanumericEndsText = 'and must start and end with an alphanumeric character';
 
 /** A format that a regular expression defines. The message has the rule, the examples and the expression. */
@@ -31,7 +31,7 @@ function tooLongText(lengthMax: number): string {
 export const anyText: Format = () => [];
 
 export const dnsSubdomain = regexFormat(
-  subdomainForm,
+  subdomainPattern,
   `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', ${alphanumericEndsText}`,
   ['example.com'],
   253,
@@ -43,7 +43,7 @@ const undottedLabel = regexFormat(
   ['my-name', '123-abc'],
   63,
 );
-const subdomainRegex = new RegExp(`^${subdomainForm}$`);
+const subdomainRegex = new RegExp(`^${subdomainPattern}$`);
 
 export const dnsLabel: Format = (text) => {
   const details = undottedLabel(text);
@@ -60,7 +60,7 @@ export const dns1035Label = regexFormat(
 );
 
 export const wildcardDomain = regexFormat(
-  `\\*\\.${subdomainForm}`,
+  `\\*\\.${subdomainPattern}`,
   "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, " +
     "which must consist of lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character",
   ['*.example.com'],

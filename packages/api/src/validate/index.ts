@@ -59,16 +59,16 @@ function builtInErrors(
   const validator = builtInOf(kind)?.validator ?? {};
   const { storedAs } = kind;
   const { schema } = storedAs === undefined ? kind : knownKind(storedAs.group, storedAs.version, kind.kind);
-  const stored = (version: KubeObject) => (storedAs === undefined ? version : toStored(kind, version));
-  const root = Cursor.root(stored(object), schema, cluster);
+  const toStoredVersion = (versionedObject: KubeObject) => (storedAs === undefined ? versionedObject : toStored(kind, versionedObject));
+  const root = Cursor.root(toStoredVersion(object), schema, cluster);
   const metadata = new Cursor(object.metadata, metadataType, undefined, root.errors).reportedAt('metadata');
   checkMetadata(metadata, validator.nameFormatOf?.(root) ?? validator.nameFormat ?? dnsSubdomain);
   if (validator.strictFinalizers)
     for (const name of metadata.itemsAt('finalizers')) name.checkFormat(qualifiedFinalizer);
   if (old === undefined) validator.check?.(root, undefined);
-  else if (subresource === 'status') validator.status?.(root, stored(old));
-  else if (subresource !== '' && validator.subresource) validator.subresource(root, stored(old), subresource);
-  else validator.check?.(root, stored(old));
+  else if (subresource === 'status') validator.checkStatus?.(root, toStoredVersion(old));
+  else if (subresource !== '' && validator.checkSubresource) validator.checkSubresource(root, toStoredVersion(old), subresource);
+  else validator.check?.(root, toStoredVersion(old));
   return root.errors;
 }
 

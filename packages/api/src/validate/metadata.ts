@@ -83,9 +83,9 @@ const reasonFormat = regexFormat(
 export const conditionStatuses = ['False', 'True', 'Unknown'];
 
 export function checkConditions(conditions: Cursor<Condition[]>): void {
-  const types = new Set();
+  const seenTypes = new Set();
   for (const condition of conditions.items()) {
-    condition.at('type').unique(types);
+    condition.at('type').unique(seenTypes);
     condition.at('type').checkFormat(qualifiedName);
     condition.at('status').oneOf(conditionStatuses);
     condition.at('observedGeneration').atLeast(0, 'must be greater than or equal to zero');

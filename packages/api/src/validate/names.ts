@@ -1,7 +1,7 @@
 import type { Cursor } from './cursor.js';
 import { dnsSubdomain, type Format, caseInsensitive, regexFormat } from './formats.js';
 
-const urlPath = regexFormat("[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+", 'Invalid path', []);
+const urlPathFormat = regexFormat("[A-Za-z0-9/\\-._~%!$&'()*+,;=:]+", 'Invalid path', []);
 
 /** Checks a name such as `example.com/controller`. */
 export function checkDomainPath(name: Cursor<string>): void {
@@ -10,7 +10,7 @@ export function checkDomainPath(name: Cursor<string>): void {
   else if (domain === undefined) name.invalid('must be a domain-prefixed path (such as "acme.io/foo")');
   else {
     name.withValue(domain).checkFormat(dnsSubdomain);
-    name.withValue(path).checkFormat(urlPath);
+    name.withValue(path).checkFormat(urlPathFormat);
   }
 }
 

@@ -13,7 +13,7 @@ export interface Cidr {
   readonly prefix: number;
 }
 
-const widths = { 4: 32, 6: 128 } as const;
+const addressBits = { 4: 32, 6: 128 } as const;
 const octetPattern = '(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)';
 const ipv4Pattern = new RegExp(`^${octetPattern}(\\.${octetPattern}){3}$`);
 
@@ -28,13 +28,13 @@ function isIpv6(text: string): boolean {
   if (halves.length > 2 || text === '') return false;
   const groups = halves.map((half) => (half === '' ? [] : half.split(':')));
   const trailingGroups = groups.at(-1) ?? [];
-  const tail = trailingGroups.at(-1) ?? '';
-  const hasIpv4Tail = tail.includes('.');
-  if (hasIpv4Tail && !ipv4Pattern.test(tail)) return false;
+  const lastGroup = trailingGroups.at(-1) ?? '';
+  const hasIpv4Tail = lastGroup.includes('.');
+  if (hasIpv4Tail && !ipv4Pattern.test(lastGroup)) return false;
   const hexGroups = groups.flat().slice(0, hasIpv4Tail ? -1 : undefined);
   const groupCount = hexGroups.length + (hasIpv4Tail ? 2 : 0);
-  const whole = halves.length === 1 ? groupCount === 8 : groupCount <= 7;
-  return whole && hexGroups.every((group) => /^[0-9a-fA-F]{1,4}$/.test(group));
+  const hasValidGroupCount = halves.length === 1 ? groupCount === 8 : groupCount <= 7;
+  return hasValidGroupCount && hexGroups.every((group) => /^[0-9a-fA-F]{1,4}$/.test(group));
 }
 
 export function parseIp(text: string): IpAddress | undefined {
@@ -49,8 +49,8 @@ function ipv4Bits(text: string): bigint {
 
 function ipv6Bits(text: string): bigint {
   const lastGroupStart = text.lastIndexOf(':') + 1;
-  const tail = text.slice(lastGroupStart);
-  if (tail.includes('.')) return ipv6Bits(`${text.slice(0, lastGroupStart)}0:0`) + ipv4Bits(tail);
+  const lastGroup = text.slice(lastGroupStart);
+  if (lastGroup.includes('.')) return ipv6Bits(`${text.slice(0, lastGroupStart)}0:0`) + ipv4Bits(lastGroup);
   const [leadingGroups = [], trailingGroups = []] = text.split('::').map((half) => (half === '' ? [] : half.split(':')));
   const zeros = Array.from({ length: 8 - leadingGroups.length - trailingGroups.length }, () => '0');
   return [...leadingGroups, ...zeros, ...trailingGroups].reduce((bits, group) => bits * 65_536n + BigInt(`0x${group}`), 0n);
@@ -75,19 +75,19 @@ export function parseCidr(text: string): Cidr | undefined {
   const [host = '', prefix = '', ...extraParts] = text.split('/');
   const address = parseIp(host);
   const isValid = extraParts.length === 0 && /^\d{1,3}$/.test(prefix);
-  if (address === undefined || !isValid || Number(prefix) > widths[address.version]) return undefined;
+  if (address === undefined || !isValid || Number(prefix) > addressBits[address.version]) return undefined;
   return { address, prefix: Number(prefix) };
 }
 
 /** The network address of the range: all host bits are 0. */
 export function networkOf({ address: { version, bits }, prefix }: Cidr): IpAddress {
-  const hostBits = BigInt(widths[version] - prefix);
+  const hostBits = BigInt(addressBits[version] - prefix);
   return { version, bits: (bits >> hostBits) << hostBits };
 }
 
 /** Number of addresses in the range. */
 export function sizeOfCidr({ address, prefix }: Cidr): number {
-  return 2 ** (widths[address.version] - prefix);
+  return 2 ** (addressBits[address.version] - prefix);
 }
 
 export function containsIp(cidr: Cidr, address: IpAddress): boolean {
@@ -128,10 +128,10 @@ export function standardIp(text: string): string {
 }
 
 /** Like `standardIp`, for a CIDR. */
-export function standardCidr(text: string): string {
+export function canonicalCidr(text: string): string {
   const [, host, prefix] = /^([^/]+)\/(\d+)$/.exec(text) ?? [];
   if (host === undefined) return text;
   const address = standardIp(host);
   const wasMapped = host.includes(':') && isIP(address) === 4;
-  return `${address}/${Number(prefix) - (wasMapped ? widths[6] - widths[4] : 0)}`;
+  return `${address}/${Number(prefix) - (wasMapped ? addressBits[6] - addressBits[4] : 0)}`;
 }

@@ -33,16 +33,16 @@ export function formatAge(ms: number): string {
   const hours = Math.floor(minutes / 60);
   const days = Math.floor(hours / 24);
   const years = Math.floor(days / 365);
-  const twoUnits = (count: number, unit: string, remainder: number, remainderUnit: string) =>
+  const formatTwoUnits = (count: number, unit: string, remainder: number, remainderUnit: string) =>
     remainder === 0 ? `${count}${unit}` : `${count}${unit}${remainder}${remainderUnit}`;
   if (seconds < 120) return `${seconds}s`;
-  if (minutes < 10) return twoUnits(minutes, 'm', seconds % 60, 's');
+  if (minutes < 10) return formatTwoUnits(minutes, 'm', seconds % 60, 's');
   if (hours < 3) return `${minutes}m`;
-  if (hours < 8) return twoUnits(hours, 'h', minutes % 60, 'm');
+  if (hours < 8) return formatTwoUnits(hours, 'h', minutes % 60, 'm');
   if (hours < 48) return `${hours}h`;
-  if (days < 8) return twoUnits(days, 'd', hours % 24, 'h');
+  if (days < 8) return formatTwoUnits(days, 'd', hours % 24, 'h');
   if (years < 2) return `${days}d`;
-  return years < 8 ? twoUnits(years, 'y', days % 365, 'd') : `${years}y`;
+  return years < 8 ? formatTwoUnits(years, 'y', days % 365, 'd') : `${years}y`;
 }
 
 let cachedTimestamp = { second: Number.NaN, text: '' };

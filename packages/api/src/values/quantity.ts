@@ -45,19 +45,19 @@ function parseUncached(input: string): Quantity | undefined {
   const match = input.length <= textLengthMax ? quantityPattern.exec(input) : null;
   if (match === null) return undefined;
   const [, sign, digits = '0', suffix = '', exponent] = match;
-  const [whole = '0', fraction = ''] = digits.split('.');
+  const [integerPart = '0', fraction = ''] = digits.split('.');
   // A suffix without digits, such as `Mi`, means zero. Kubernetes rejects this form only for `Pi`, `Ei` and
   // exponents below -9.
-  if (whole + fraction === '' && (input === '' || /^[PE]i$/.test(suffix) || Number(exponent) < -9))
+  if (integerPart + fraction === '' && (input === '' || /^[PE]i$/.test(suffix) || Number(exponent) < -9))
     return undefined;
-  const unscaled = BigInt(`${whole === '' ? '0' : whole}${fraction}`);
+  const mantissa = BigInt(`${integerPart === '' ? '0' : integerPart}${fraction}`);
   const isBinary = binarySuffixes.includes(suffix);
   const power = (exponent === undefined ? (decimalExponents[suffix] ?? 0) : Number(exponent)) - fraction.length + 9;
   const multiplier = isBinary ? 1024n ** BigInt(binarySuffixes.indexOf(suffix) + 1) : 1n;
-  const scaled = unscaled * multiplier;
+  const scaledMantissa = mantissa * multiplier;
   // Like in Kubernetes, amounts are rounded up to a billionth.
   const divisor = power < 0 ? 10n ** BigInt(-power) : 1n;
-  const uncappedNanos = power >= 0 ? scaled * 10n ** BigInt(power) : (scaled + divisor - 1n) / divisor;
+  const uncappedNanos = power >= 0 ? scaledMantissa * 10n ** BigInt(power) : (scaledMantissa + divisor - 1n) / divisor;
   const magnitude = isBinary && uncappedNanos > nanosMax ? nanosMax : uncappedNanos;
   const nanos = sign === '-' ? -magnitude : magnitude;
   if (isBinary) return binaryQuantity(nanos);

@@ -71,9 +71,9 @@ export function claimState(chain: ClaimChain, node: string): { text: string; isA
     return waitingState(`being attached to ${node}${attachError ? `: ${attachError.message}` : ''}`);
   if (node === '' || volume.spec?.accessModes?.some((mode) => mode.endsWith('Many')))
     return { text: `attached to ${attachedNode}`, isAwaited: false };
-  const taint = `kubectl taint node ${attachedNode} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`;
+  const taintCommand = `kubectl taint node ${attachedNode} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute`;
   return waitingState(
-    `still attached to ${attachedNode}, until no pod there uses it. If that node is lost: ${taint}`,
+    `still attached to ${attachedNode}, until no pod there uses it. If that node is lost: ${taintCommand}`,
   );
 }
 

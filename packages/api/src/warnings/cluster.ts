@@ -27,30 +27,30 @@ export const serviceAccountWarner: Warner<ServiceAccount> = {
 export const secretWarner: Warner<Secret> = {
   *warnings({ fields: { type, data } }) {
     if (type !== 'kubernetes.io/tls') return;
-    const typesIn = (key: string) => parsePemBlocks(data?.[key] ?? '').map((block) => block.type);
-    const problem = missingCertificateText(typesIn('tls.crt')) ?? missingKeyText(typesIn('tls.key'));
+    const pemTypesIn = (key: string) => parsePemBlocks(data?.[key] ?? '').map((block) => block.type);
+    const problem = missingCertificateText(pemTypesIn('tls.crt')) ?? missingKeyText(pemTypesIn('tls.key'));
     if (problem !== undefined) yield `tls: ${problem}`;
   },
 };
 
 const isPrivateKey = (type: string) => type.endsWith('PRIVATE KEY');
-const skipped = (types: readonly string[]) =>
-  `after skipping PEM blocks of the following types: [${types.join(' ')}]`;
+const skippedBlocksText = (blockTypes: readonly string[]) =>
+  `after skipping PEM blocks of the following types: [${blockTypes.join(' ')}]`;
 
-function missingCertificateText(types: readonly string[]): string | undefined {
-  if (types.includes('CERTIFICATE')) return undefined;
-  if (types.length === 0) return 'failed to find any PEM data in certificate input';
-  return types.length === 1 && types.some(isPrivateKey)
+function missingCertificateText(blockTypes: readonly string[]): string | undefined {
+  if (blockTypes.includes('CERTIFICATE')) return undefined;
+  if (blockTypes.length === 0) return 'failed to find any PEM data in certificate input';
+  return blockTypes.length === 1 && blockTypes.some(isPrivateKey)
     ? 'failed to find certificate PEM data in certificate input, but did find a private key; PEM inputs may have been switched'
-    : `failed to find "CERTIFICATE" PEM block in certificate input ${skipped(types)}`;
+    : `failed to find "CERTIFICATE" PEM block in certificate input ${skippedBlocksText(blockTypes)}`;
 }
 
-function missingKeyText(types: readonly string[]): string | undefined {
-  if (types.some(isPrivateKey)) return undefined;
-  if (types.length === 0) return 'failed to find any PEM data in key input';
-  return types.join() === 'CERTIFICATE'
+function missingKeyText(blockTypes: readonly string[]): string | undefined {
+  if (blockTypes.some(isPrivateKey)) return undefined;
+  if (blockTypes.length === 0) return 'failed to find any PEM data in key input';
+  return blockTypes.join() === 'CERTIFICATE'
     ? 'found a certificate rather than a key in the PEM for the private key'
-    : `failed to find PEM block with type ending in "PRIVATE KEY" in key input ${skipped(types)}`;
+    : `failed to find PEM block with type ending in "PRIVATE KEY" in key input ${skippedBlocksText(blockTypes)}`;
 }
 
 export const runtimeClassWarner: Warner<RuntimeClass> = {

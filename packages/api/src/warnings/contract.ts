@@ -9,5 +9,5 @@ export interface Warner<T extends KubeObject> {
   /** Returns the warnings for a create or update. `old` is the object that an update replaces. */
   warnings?(object: Cursor<T>, old: T | undefined): Iterable<string>;
   /** Returns the warnings for an update of the subresource `status`. */
-  status?(object: Cursor<T>): Iterable<string>;
+  statusWarnings?(object: Cursor<T>): Iterable<string>;
 }

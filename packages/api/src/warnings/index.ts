@@ -19,7 +19,7 @@ export function warningsFor(
   const kindWarning = feature && featureWarning(cluster, feature, `the kind ${kind.kind}`);
   if (subresource === '')
     return [...(kindWarning ? [kindWarning] : []), ...(warner?.warnings?.(root, old) ?? [])];
-  return subresource === 'status' ? [...(warner?.status?.(root) ?? [])] : [];
+  return subresource === 'status' ? [...(warner?.statusWarnings?.(root) ?? [])] : [];
 }
 
 function finalizerWarnings({ metadata }: KubeObject, old: KubeObject | undefined): string[] {

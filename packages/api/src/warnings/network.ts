@@ -5,28 +5,28 @@ import type { EndpointSlice, Endpoints, Ingress, NetworkPolicy, Service } from '
 import type { Cursor } from '../validate/cursor.js';
 import { ingressClassKey } from '../validate/network/ingress.js';
 import { topologyHintsKey, topologyModeKey } from '../validate/network/service.js';
-import { formatIp, isIP, networkOf, parseCidr, standardCidr, standardIp } from '../values/ip.js';
+import { formatIp, isIP, networkOf, parseCidr, canonicalCidr, standardIp } from '../values/ip.js';
 import type { Warner } from './contract.js';
 
 const futureRejectionText = 'will be considered invalid in a future Kubernetes release';
 
 export function ipWarnings(address: Cursor<string>): string[] {
-  const [text, standard] = [address.text, standardIp(address.text)];
-  if (text === standard) return [];
-  return isIP(text) === isIP(standard)
-    ? [`${address.path}: IPv6 address "${text}" should be in RFC 5952 canonical format ("${standard}")`]
-    : [`${address.path}: non-standard IP address "${text}" ${futureRejectionText}: use "${standard}"`];
+  const [text, canonicalText] = [address.text, standardIp(address.text)];
+  if (text === canonicalText) return [];
+  return isIP(text) === isIP(canonicalText)
+    ? [`${address.path}: IPv6 address "${text}" should be in RFC 5952 canonical format ("${canonicalText}")`]
+    : [`${address.path}: non-standard IP address "${text}" ${futureRejectionText}: use "${canonicalText}"`];
 }
 
 export function cidrWarnings(range: Cursor<string>): string[] {
-  const cidr = parseCidr(standardCidr(range.text));
+  const cidr = parseCidr(canonicalCidr(range.text));
   if (cidr === undefined) return [];
   const networkCidr = `${formatIp(networkOf(cidr))}/${cidr.prefix}`;
-  const single = `${formatIp(cidr.address)}/${cidr.address.version === 4 ? 32 : 128}`;
+  const singleAddressCidr = `${formatIp(cidr.address)}/${cidr.address.version === 4 ? 32 : 128}`;
   const messages: string[] = [];
   if (networkOf(cidr).bits !== cidr.address.bits)
     messages.push(
-      `CIDR value "${range.text}" is ambiguous in this context (should be "${networkCidr}" or "${single}"?)`,
+      `CIDR value "${range.text}" is ambiguous in this context (should be "${networkCidr}" or "${singleAddressCidr}"?)`,
     );
   if (parseCidr(range.text)?.address.version !== cidr.address.version)
     messages.push(`non-standard CIDR value "${range.text}" ${futureRejectionText}: use "${networkCidr}"`);
@@ -67,7 +67,7 @@ export const serviceWarner: Warner<Service> = {
     if (spec.fields.trafficDistribution === 'PreferClose' && hasFeature(spec, 'PreferCloseWarning'))
       yield 'spec.trafficDistribution: "PreferClose" is deprecated; use "PreferSameZone"';
   },
-  status: loadBalancerWarnings,
+  statusWarnings: loadBalancerWarnings,
 };
 
 export const ingressWarner: Warner<Ingress> = {
@@ -79,7 +79,7 @@ export const ingressWarner: Warner<Ingress> = {
     )
       yield `annotation "${ingressClassKey}" is deprecated, please use 'spec.ingressClassName' instead`;
   },
-  status: loadBalancerWarnings,
+  statusWarnings: loadBalancerWarnings,
 };
 
 export const endpointsWarner: Warner<Endpoints> = {
@@ -90,7 +90,7 @@ export const endpointsWarner: Warner<Endpoints> = {
       .flatMap((address) => ipWarnings(address.at('ip'))),
 };
 
-export const sliceWarner: Warner<EndpointSlice> = {
+export const endpointSliceWarner: Warner<EndpointSlice> = {
   warnings(object, old) {
     if (object.fields.addressType === 'FQDN')
       return old === undefined ? ['spec.addressType: FQDN endpoints are deprecated'] : [];

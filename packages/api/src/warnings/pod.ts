@@ -12,7 +12,7 @@ import { preferredTermsField, requiredTermsField } from '../validate/pod/schedul
 import { ipWarnings } from './network.js';
 import { deprecatedLabelWarnings, nodeTermWarnings } from './node-labels.js';
 import { overlapWarnings } from './overlaps.js';
-import { claimWarnings, fractionalByteWarnings, sourceWarnings } from './storage.js';
+import { claimWarnings, fractionalByteWarnings, deprecatedSourceWarnings } from './storage.js';
 
 const obsoleteAnnotations = Object.entries({
   'scheduler.alpha.kubernetes.io/critical-pod': 'v1.16+; use the "priorityClassName" field',
@@ -30,7 +30,7 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
   for (const [key, text] of annotations.value === undefined ? [] : obsoleteAnnotations)
     if (annotations.ifSet(key)) yield `${annotations.at(key).path}: non-functional in ${text} instead`;
   for (const volume of spec.itemsAt('volumes')) {
-    yield* sourceWarnings(volume);
+    yield* deprecatedSourceWarnings(volume);
     if (volume.fields.ephemeral)
       yield* claimWarnings(volume.at('ephemeral').at('volumeClaimTemplate').at('spec'));
   }
@@ -44,7 +44,7 @@ export function* podWarnings(pod: Cursor<PodTemplateSpec>): Iterable<string> {
     if (annotations.value !== undefined) yield* profileWarnings(pod, container.fields);
     yield* fractionalByteWarnings(container.at('resources').at('limits'));
     yield* fractionalByteWarnings(container.at('resources').at('requests'));
-    yield* variableWarnings(container);
+    yield* duplicateEnvWarnings(container);
   }
   const ports = containers.flatMap((container) => container.itemsAt('ports'));
   if (ports.length > 0) yield* portWarnings(ports);
@@ -81,10 +81,10 @@ function* duplicateWarnings(spec: Cursor<PodSpec>): Iterable<string> {
   const [seenIps, seenNames] = [new Set(), new Set()];
   for (const ip of spec.itemsAt('hostAliases').map((alias) => alias.at('ip')))
     if (wasSeenBefore(seenIps, ip.text)) yield `${ip.path}: duplicate ip "${ip.text}"`;
-  const secrets = spec.itemsAt('imagePullSecrets').map((secret) => secret.at('name'));
-  for (const name of secrets)
+  const secretNames = spec.itemsAt('imagePullSecrets').map((secret) => secret.at('name'));
+  for (const name of secretNames)
     if (wasSeenBefore(seenNames, name.text)) yield `${name.path}: duplicate name "${name.text}"`;
-  for (const name of secrets) if (name.text === '') yield `${name.path}: invalid empty name ""`;
+  for (const name of secretNames) if (name.text === '') yield `${name.path}: invalid empty name ""`;
 }
 
 function* profileWarnings(
@@ -92,11 +92,11 @@ function* profileWarnings(
   { name, securityContext }: Partial<Container>,
 ): Iterable<string> {
   const annotations = pod.at('metadata').at('annotations');
-  const [seccomp, appArmorAnnotation] = [
+  const [seccompAnnotation, appArmorAnnotation] = [
     annotations.ifSet(seccompPrefix + name),
     annotations.ifSet(appArmorPrefix + name),
   ];
-  if (seccomp && !securityContext?.seccompProfile) yield `${seccomp.path}: ${seccompText}`;
+  if (seccompAnnotation && !securityContext?.seccompProfile) yield `${seccompAnnotation.path}: ${seccompText}`;
   // The apiserver copies a new pod's AppArmor annotation to the container's appArmorProfile, so that field is
   // checked only in templates.
   const profile =
@@ -106,7 +106,7 @@ function* profileWarnings(
     yield `${appArmorAnnotation.path}: deprecated since v1.30; use the "appArmorProfile" field instead`;
 }
 
-function* variableWarnings(container: Cursor<Container>): Iterable<string> {
+function* duplicateEnvWarnings(container: Cursor<Container>): Iterable<string> {
   const seenNames = new Set();
   for (const variable of container.itemsAt('env')) {
     const { name, value = '' } = variable.fields;

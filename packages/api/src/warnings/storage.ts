@@ -26,7 +26,7 @@ const deprecatedSources = new Map([
   ['storageos', 'v1.22, non-functional in v1.25+'],
 ]);
 
-export function sourceWarnings(volume: Cursor<object>): string[] {
+export function deprecatedSourceWarnings(volume: Cursor<object>): string[] {
   return Object.keys(volume.fields)
     .filter((name) => deprecatedSources.has(name))
     .map(
@@ -73,7 +73,7 @@ export const volumeWarner: Warner<PersistentVolume> = {
         'Instead, the recommended approach is to use dynamic provisioning.';
     for (const term of spec.at('nodeAffinity').at('required').itemsAt('nodeSelectorTerms'))
       yield* nodeTermWarnings(term);
-    if (!spec.fields.flocker && !spec.fields.quobyte) yield* sourceWarnings(spec);
+    if (!spec.fields.flocker && !spec.fields.quobyte) yield* deprecatedSourceWarnings(spec);
   },
 };
 

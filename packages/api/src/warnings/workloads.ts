@@ -12,12 +12,12 @@ import { claimWarnings } from './storage.js';
 
 type Workload = KubeObject & { spec?: { template?: PodTemplateSpec } };
 
-function nameWarnings(object: Cursor<KubeObject>, use = 'Pod names and hostnames'): string[] {
+function nameWarnings(object: Cursor<KubeObject>, usedIn = 'Pod names and hostnames'): string[] {
   const details = dnsLabel(object.at('metadata').at('name').text).join(' ');
   return details === ''
     ? []
     : [
-        `metadata.name: this is used in ${use}, which can result in surprising behavior; a DNS label is recommended: [${details}]`,
+        `metadata.name: this is used in ${usedIn}, which can result in surprising behavior; a DNS label is recommended: [${details}]`,
       ];
 }
 
@@ -47,7 +47,7 @@ export const replicationControllerWarner: Warner<Workload> = {
 export const podWarner: Warner<Pod> = {
   warnings: (object, old) =>
     old === undefined ? [...nameWarnings(object, "the Pod's hostname"), ...podWarnings(object)] : [],
-  status: (object) =>
+  statusWarnings: (object) =>
     [...object.at('status').itemsAt('podIPs'), ...object.at('status').itemsAt('hostIPs')].flatMap((item) =>
       ipWarnings(item.at('ip')),
     ),

@@ -46,14 +46,14 @@ export class YamlEditor {
 
   append(key: string, item: unknown): void {
     const items = [...this.items(key), item];
-    const list = this.#writtenList(key);
+    const list = this.#literalList(key);
     if (list === undefined) this.set(key, items);
     else this.#commit(key, items, withEntry(this.#outline, list, [item]));
   }
 
   remove(key: string, index: number): void {
     const items = this.items(key).toSpliced(index, 1);
-    const list = this.#writtenList(key);
+    const list = this.#literalList(key);
     const entry = list?.entries[index];
     if (list === undefined || entry === undefined) this.set(key, items);
     else if (list.isFlow) this.#commit(key, items, withoutFlowItem(this.#outline, entry));
@@ -67,10 +67,10 @@ export class YamlEditor {
    * Locates a field's list in the text. Returns undefined if the list is `[]`, or if the items come from an
    * alias or a merge key.
    */
-  #writtenList(key: string): Collection | undefined {
+  #literalList(key: string): Collection | undefined {
     const span = this.#outline.valueSpan(key);
     const isList =
-      span !== undefined && /^(-|\[[^\]])/.test(this.#outline.syntax.slice(span.start, span.end));
+      span !== undefined && /^(-|\[[^\]])/.test(this.#outline.maskedSource.slice(span.start, span.end));
     return isList ? this.#outline.collectionAt(span) : undefined;
   }
 
@@ -100,11 +100,11 @@ function parsesTo(text: string, expectedContent: unknown): boolean {
 }
 
 function withField(outline: YamlOutline, key: string, value: string | readonly unknown[]): string {
-  const { source, syntax, root } = outline;
+  const { source, maskedSource, root } = outline;
   if (root === undefined)
     return insertAt(
       source,
-      source.slice(0, syntax.length).trimEnd().length,
+      source.slice(0, maskedSource.length).trimEnd().length,
       formatBlock(outline, 0, { [key]: value }),
     );
   const span = outline.valueSpan(key);
@@ -114,8 +114,8 @@ function withField(outline: YamlOutline, key: string, value: string | readonly u
     const text = root.isFlow ? jsonText(value) : readableYaml(value).trimEnd();
     return `${textBefore}${span.start === span.end ? ' ' : ''}${text}${source.slice(span.end)}`;
   }
-  const withList = insertAt(source, outline.lineEnd(span.end), formatBlock(outline, root.start, value));
-  return textBefore.replace(/ $/, '') + withList.slice(span.end);
+  const textWithList = insertAt(source, outline.lineEnd(span.end), formatBlock(outline, root.start, value));
+  return textBefore.replace(/ $/, '') + textWithList.slice(span.end);
 }
 
 /** Appends an entry to a list or map. `addition` is an array with one item, or an object with one field. */
@@ -131,10 +131,10 @@ function withoutLines(outline: YamlOutline, { start, end }: Span): string {
 }
 
 /** Also removes the comma before the item, or the comma after it if it is the first item. */
-function withoutFlowItem({ source, syntax }: YamlOutline, { start, end }: Span): string {
+function withoutFlowItem({ source, maskedSource }: YamlOutline, { start, end }: Span): string {
   const text = source.slice(0, start) + source.slice(end);
-  const previousPosition = syntax.slice(0, start).trimEnd().length - 1;
-  const nextPosition = start + syntax.slice(end).search(/\S/);
+  const previousPosition = maskedSource.slice(0, start).trimEnd().length - 1;
+  const nextPosition = start + maskedSource.slice(end).search(/\S/);
   const commaPosition = [previousPosition, nextPosition].find((position) => text[position] === ',');
   return commaPosition === undefined ? text : text.slice(0, commaPosition) + text.slice(commaPosition + 1);
 }

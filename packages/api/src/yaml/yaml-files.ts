@@ -7,7 +7,7 @@ import { UserFileError } from '@kubelab/world/user-file';
 import type { KubeObject } from '../contract.js';
 import { isKubeObject, isObject } from '../json/json.js';
 import { parseWithPasteHints } from './pasted-text.js';
-import { lineOfField, yamlNodes } from './yaml-nodes.js';
+import { lineOfField, parseYamlNodes } from './yaml-nodes.js';
 import { firstDocument, parseDocuments } from './yaml-parser.js';
 
 /** Parses a configuration. Like in Kubernetes, further documents are ignored. */
@@ -30,7 +30,7 @@ function extractManifests(text: string, isWanted: (value: unknown) => boolean): 
   );
   return documents.flatMap((document, index) => {
     const errorAt = (path: string, reason: string) => {
-      const node = yamlNodes(text)[index];
+      const node = parseYamlNodes(text)[index];
       return new UserFileError({ line: node && lineOfField(node, path) }, reason);
     };
     const items = listItemsOf(document);

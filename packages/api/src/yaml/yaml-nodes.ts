@@ -44,7 +44,7 @@ export interface YamlMap {
 }
 
 /** Returns the documents that are not empty. Throws UserFileError. */
-export function yamlNodes(text: string, { firstOnly = false } = {}): YamlNode[] {
+export function parseYamlNodes(text: string, { firstOnly = false } = {}): YamlNode[] {
   return new NodeReader(firstOnly ? firstDocument(text) : text)
     .readDocuments()
     .filter((node) => node.is !== 'scalar' || node.value !== null);
@@ -82,11 +82,11 @@ class NodeReader {
 
   readDocuments(): YamlNode[] {
     const documents: YamlNode[] = [];
-    while (this.#take() !== undefined) documents.push(...this.#readChildren());
+    while (this.#takeEvent() !== undefined) documents.push(...this.#readChildren());
     return documents;
   }
 
-  #take(): Event | undefined {
+  #takeEvent(): Event | undefined {
     this.#eventIndex += 1;
     return this.#parseResult.events[this.#eventIndex - 1];
   }
@@ -94,7 +94,7 @@ class NodeReader {
   /** Reads nodes up to the end of the open document, list or map. */
   #readChildren(): YamlNode[] {
     const nodes: YamlNode[] = [];
-    for (let event = this.#take(); event !== undefined && event.type !== EVENT_POP; event = this.#take()) {
+    for (let event = this.#takeEvent(); event !== undefined && event.type !== EVENT_POP; event = this.#takeEvent()) {
       if (event.type === EVENT_DOCUMENT) throw new Error('a YAML document begins within another');
       const anchor = this.#text.slice(event.anchorStart, event.anchorEnd);
       const node = event.type === EVENT_ALIAS ? this.#anchors.get(anchor) : this.#readNode(event);
@@ -106,7 +106,7 @@ class NodeReader {
   }
 
   #readNode(event: Extract<Event, { tagStart: number }>): YamlNode {
-    if (event.type === EVENT_SCALAR) return this.#scalar(event);
+    if (event.type === EVENT_SCALAR) return this.#readScalar(event);
     const line = this.#advanceTo(event.start);
     const items = this.#readChildren();
     return event.type === EVENT_SEQUENCE
@@ -114,7 +114,7 @@ class NodeReader {
       : { is: 'map', line, fields: fieldsOf(items) };
   }
 
-  #scalar(event: ScalarEvent): YamlScalar {
+  #readScalar(event: ScalarEvent): YamlScalar {
     const { style, valueStart, valueEnd } = event;
     const isBlock = style === SCALAR_STYLE_LITERAL_BLOCK || style === SCALAR_STYLE_FOLDED_BLOCK;
     // The line of a block is that of its `|` or `>`.
@@ -149,8 +149,8 @@ function fieldsOf(nodes: readonly YamlNode[]): YamlMap['fields'] {
     const [key, node] = [nodes[index], nodes[index + 1]];
     if (key?.is !== 'scalar' || node === undefined)
       throw new Error('the YAML parser has accepted a complex key');
-    const sources = key.value === '<<' ? (node.is === 'list' ? node.items : [node]) : [];
-    const mergedMaps = sources.filter((source) => source.is === 'map');
+    const mergeSources = key.value === '<<' ? (node.is === 'list' ? node.items : [node]) : [];
+    const mergedMaps = mergeSources.filter((source) => source.is === 'map');
     if (mergedMaps.length === 0) fields.set(key.word ?? String(key.value), { line: key.line, node });
     for (const [name, field] of mergedMaps.flatMap((source) => [...source.fields]))
       if (!fields.has(name)) fields.set(name, field);

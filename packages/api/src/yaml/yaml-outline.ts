@@ -27,7 +27,7 @@ export class YamlOutline {
    * The first document with `x` for the characters of scalars and spaces for comments, so that all remaining
    * punctuation is syntax: `a: "b, c" # d` becomes `x: "xxxx"    `.
    */
-  readonly syntax: string;
+  readonly maskedSource: string;
 
   /** The first document must be a map or empty. */
   constructor(text: string) {
@@ -42,7 +42,7 @@ export class YamlOutline {
     }
     maskedText += source.slice(maskedText.length);
     this.source = source + text.slice(documentText.length);
-    this.syntax = maskedText.replace(/#[^\r\n]*/g, (comment) => ' '.repeat(comment.length));
+    this.maskedSource = maskedText.replace(/#[^\r\n]*/g, (comment) => ' '.repeat(comment.length));
     const [, root] = events;
     this.root =
       root?.type === EVENT_MAPPING ? this.collectionAt({ start: root.start, end: source.length }) : undefined;
@@ -51,16 +51,16 @@ export class YamlOutline {
   /** Returns the value of a field of the root, without its anchor. A missing value is an empty span. */
   valueSpan(key: string): Span | undefined {
     for (const { start, end } of this.root?.entries ?? []) {
-      const [keyAndAnchor = '', name = ''] = /^([^:]*):(\s*[&!]\S*)*/.exec(this.syntax.slice(start, end)) ?? [];
-      const written = this.source.slice(start, start + name.length).trim();
-      if ([key, `"${key}"`, `'${key}'`].includes(written)) return this.#trimmed(start + keyAndAnchor.length, end);
+      const [keyAndAnchor = '', name = ''] = /^([^:]*):(\s*[&!]\S*)*/.exec(this.maskedSource.slice(start, end)) ?? [];
+      const keyText = this.source.slice(start, start + name.length).trim();
+      if ([key, `"${key}"`, `'${key}'`].includes(keyText)) return this.#trimSpan(start + keyAndAnchor.length, end);
     }
     return undefined;
   }
 
   /** Returns the entries of the list or map at this place. */
   collectionAt(span: Span): Collection {
-    const isFlow = /[[{]/.test(this.syntax.charAt(span.start));
+    const isFlow = /[[{]/.test(this.maskedSource.charAt(span.start));
     const entries = isFlow ? this.#flowEntries(span) : this.#blockEntries(span);
     return { start: span.start, isFlow, entries: entries.filter(({ start, end }) => start < end) };
   }
@@ -77,13 +77,13 @@ export class YamlOutline {
     const entries: Span[] = [];
     let depth = 0;
     let from = start + 1;
-    for (const { 0: sign, index } of this.syntax.slice(start, end).matchAll(/[[\]{},]/g)) {
-      if ('[{'.includes(sign)) depth += 1;
+    for (const { 0: punctuation, index } of this.maskedSource.slice(start, end).matchAll(/[[\]{},]/g)) {
+      if ('[{'.includes(punctuation)) depth += 1;
       else if (depth === 1) {
-        entries.push(this.#trimmed(from, start + index));
+        entries.push(this.#trimSpan(from, start + index));
         from = start + index + 1;
       }
-      if (']}'.includes(sign)) depth -= 1;
+      if (']}'.includes(punctuation)) depth -= 1;
     }
     return entries;
   }
@@ -93,14 +93,14 @@ export class YamlOutline {
    * entry: it starts a list item under the previous key.
    */
   #blockEntries({ start, end }: Span): Span[] {
-    const firstCharacter = this.syntax[start] === '-' ? '-' : '[^\\s-]';
+    const firstCharacter = this.maskedSource[start] === '-' ? '-' : '[^\\s-]';
     const entryStartPattern = new RegExp(`\\n {${start - this.lineStart(start)}}${firstCharacter}`, 'g');
-    const entryBoundaries = [...this.syntax.slice(start, end).matchAll(entryStartPattern)].map(({ index }) => start + index);
-    return [start, ...entryBoundaries].map((from, index) => this.#trimmed(from, entryBoundaries[index] ?? end));
+    const entryBoundaries = [...this.maskedSource.slice(start, end).matchAll(entryStartPattern)].map(({ index }) => start + index);
+    return [start, ...entryBoundaries].map((from, index) => this.#trimSpan(from, entryBoundaries[index] ?? end));
   }
 
-  #trimmed(from: number, to: number): Span {
-    const part = this.syntax.slice(from, to).trimEnd();
+  #trimSpan(from: number, to: number): Span {
+    const part = this.maskedSource.slice(from, to).trimEnd();
     const end = from + part.length;
     return { start: end - part.trimStart().length, end };
   }

@@ -165,7 +165,7 @@ function deepestIndentation(text: string): string {
   return ' '.repeat(width + 1);
 }
 
-function constructValues({ source, events }: ParsedEvents, scalars: typeof scalarTags, duplicates?: string[]): unknown[] {
+function constructValues({ source, events }: ParsedEvents, tags: typeof scalarTags, duplicates?: string[]): unknown[] {
   // The library's duplicate key error does not name the key, so this variable records the last key that was
   // looked up.
   let lastKey = '';
@@ -176,17 +176,17 @@ function constructValues({ source, events }: ParsedEvents, scalars: typeof scala
       return (duplicates ?? []).length === 0 && mapTag.has(carrier, lookedUpKey);
     },
   });
-  const schema = new Schema([...scalars, seqTag, trackingMapTag, ...unknownTags]);
+  const schema = new Schema([...tags, seqTag, trackingMapTag, ...unknownTags]);
   try {
     const values = constructFromEvents(events, { source, schema });
-    if (events.some(({ type }) => type === EVENT_ALIAS)) return values.map(withoutAliases);
-    if (values.some((value) => isDeeperThan(value, depthMax))) throw tooDeep();
+    if (events.some(({ type }) => type === EVENT_ALIAS)) return values.map(expandAliases);
+    if (values.some((value) => isDeeperThan(value, depthMax))) throw tooDeepError();
     return values;
   } catch (error) {
     if (!(error instanceof YAMLException)) throw error;
     if (duplicates?.length === 0 && error.reason === 'duplicated mapping key') {
       duplicates.push(`line ${lineOf(error)}: key ${JSON.stringify(lastKey)} already set in map`);
-      return constructValues({ source, events }, scalars, duplicates);
+      return constructValues({ source, events }, tags, duplicates);
     }
     throw toUserFileError(error, lastKey);
   }
@@ -199,7 +199,7 @@ function lineOf({ mark }: YAMLException): number {
 /** Translates errors to the texts of go-yaml, which clients may know. */
 function toUserFileError(error: YAMLException, key = ''): UserFileError {
   const { reason } = error;
-  if (reason.startsWith('nesting exceeded')) return tooDeep(lineOf(error));
+  if (reason.startsWith('nesting exceeded')) return tooDeepError(lineOf(error));
   const goYamlMessages: Readonly<Record<string, string>> = {
     'duplicated mapping key': `key ${JSON.stringify(key)} already set in map`,
     'object-based map does not support complex keys': 'a key has to be a string',
@@ -211,7 +211,7 @@ function toUserFileError(error: YAMLException, key = ''): UserFileError {
 
 export const tooDeepReason = `nested deeper than ${depthMax} levels`;
 
-function tooDeep(line?: number): UserFileError {
+function tooDeepError(line?: number): UserFileError {
   return new UserFileError({ line }, tooDeepReason);
 }
 
@@ -222,12 +222,12 @@ const aliasedValuesMax = 400_000;
  * Copies the value for each alias. The size is calculated before copying, because a few lines
  * can expand to billions of values.
  */
-function withoutAliases(document: unknown): unknown {
+function expandAliases(document: unknown): unknown {
   const measurements = new Map<object, { readonly size: number; readonly height: number }>();
   const measure = (value: unknown, level: number): { readonly size: number; readonly height: number } => {
     if (typeof value !== 'object' || value === null) return { size: 1, height: 0 };
     const cachedMeasurement = measurements.get(value);
-    if (level + (cachedMeasurement?.height ?? 1) > depthMax) throw tooDeep();
+    if (level + (cachedMeasurement?.height ?? 1) > depthMax) throw tooDeepError();
     if (cachedMeasurement !== undefined) return cachedMeasurement;
     let [size, height] = [1, 1];
     for (const item of Object.values(value)) {

@@ -47,7 +47,7 @@ function writeValue(chunks: string[], value: unknown, indent: string): void {
     }
     return;
   }
-  chunks.push(' ', scalar(value, indent), '\n');
+  chunks.push(' ', formatScalar(value, indent), '\n');
 }
 
 function writeField(chunks: string[], indent: string, key: string, field: unknown): void {
@@ -79,7 +79,7 @@ function sortedEntries(value: Record<string, unknown>): (readonly [string, unkno
     .filter(([, field]) => field !== undefined);
 }
 
-function scalar(value: unknown, indent: string): string {
+function formatScalar(value: unknown, indent: string): string {
   if (typeof value === 'string')
     return blockScalarPattern.test(value) && !trailingSpace.test(value)
       ? formatBlockScalar(value, indent)

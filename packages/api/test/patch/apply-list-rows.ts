@@ -1,5 +1,5 @@
 import { deploymentKind, podKind, serviceKind } from '../../src/index.js';
-import { apply, withData, withFinalizers, withContainerNames, pod, withPorts, type ApplyCase, template, update } from './apply-steps.js';
+import { apply, withData, withFinalizers, withContainerNames, pod, withPorts, type ApplyCase, withTemplate, update } from './apply-steps.js';
 
 const pathA = '.spec.containers[name="a"]';
 const pathB = '.spec.containers[name="b"]';
@@ -195,10 +195,10 @@ export const listRows: readonly ApplyCase[] = [
     name: 'volume mounts are keyed by mountPath',
     kind: deploymentKind,
     steps: [
-      apply('one', template({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/1' }] }] })),
-      apply('two', template({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/2' }] }] })),
+      apply('one', withTemplate({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/1' }] }] })),
+      apply('two', withTemplate({ containers: [{ name: 'a', volumeMounts: [{ name: 'v', mountPath: '/2' }] }] })),
     ],
-    expected: template({
+    expected: withTemplate({
       containers: [
         {
           name: 'a',

@@ -12,8 +12,8 @@ const live = apply('a', undefined, { replicas: 2, strategy: { type: 'Recreate' }
 t.test('applying null counts as a change of a scalar, but keeps the fields of a struct', async (t) => {
   t.throws(() => apply('b', live, { replicas: null }), /conflict with "a": .spec.replicas/);
   t.strictSame(apply('b', live, { strategy: null }).spec, live.spec);
-  const unowned = { ...live, spec: { paused: true } };
-  t.strictSame(apply('b', unowned, { paused: null }).spec, {});
+  const withUnownedField = { ...live, spec: { paused: true } };
+  t.strictSame(apply('b', withUnownedField, { paused: null }).spec, {});
 });
 
 t.test('the error for a value of the wrong type has its path', async (t) => {

@@ -46,4 +46,4 @@ export const pod = (...containers: readonly object[]) => ({ spec: { containers }
 export const withContainerNames = (...names: string[]) => pod(...names.map((name) => ({ name })));
 export const withPorts = (...servicePorts: readonly object[]) => ({ spec: { ports: servicePorts } });
 export const deploymentWith = (spec: object) => ({ spec });
-export const template = (spec: object) => ({ spec: { template: { spec } } });
+export const withTemplate = (spec: object) => ({ spec: { template: { spec } } });

@@ -60,8 +60,8 @@ t.test('two managers that apply the same value share the field without a conflic
   t.strictSame(afterSecond.data, { a: '1', b: '2' });
   t.strictSame(fieldsOwnedBy(afterSecond, 'one'), { 'f:data': { 'f:a': {}, 'f:b': {} } });
   t.strictSame(fieldsOwnedBy(afterSecond, 'two'), { 'f:data': { 'f:a': {} } });
-  const third = apply(configMapKind, 'one', afterSecond, configMapWith({ b: '2' }));
-  t.strictSame(third.data, { a: '1', b: '2' }, 'a field that another manager still owns stays');
+  const afterThird = apply(configMapKind, 'one', afterSecond, configMapWith({ b: '2' }));
+  t.strictSame(afterThird.data, { a: '1', b: '2' }, 'a field that another manager still owns stays');
 });
 
 t.test('a field that its only manager leaves out is removed', async (t) => {
@@ -84,8 +84,8 @@ t.test('a struct that its only manager omits is removed with its defaults', asyn
   const { metadata } = appliedObject;
   const live = { ...podWith({ readinessProbe: probe }), metadata };
   t.strictSame(apply(podKind, 'a', live, podWith({})).spec, podWith({}).spec);
-  const shared = update(podKind, 'b', live, podWith({ readinessProbe: { ...probe, periodSeconds: 5 } }));
-  t.match(apply(podKind, 'a', shared, podWith({})).spec, {
+  const sharedPod = update(podKind, 'b', live, podWith({ readinessProbe: { ...probe, periodSeconds: 5 } }));
+  t.match(apply(podKind, 'a', sharedPod, podWith({})).spec, {
     containers: [{ readinessProbe: { periodSeconds: 5 } }],
   });
 });
@@ -102,9 +102,9 @@ t.test('changing the field of another manager is a conflict that names manager a
 });
 
 t.test('a conflict with an update shows its API version, and paths show the keys of items', async (t) => {
-  const spec = (image: string) => deployment({ replicas: image.length, ...templateWith({ name: 'c', image }) });
-  const live = update(deploymentKind, 'kubectl', undefined, spec('i'));
-  const { message, causes } = catchConflict(() => apply(deploymentKind, 'two', live, spec('i:2')));
+  const deploymentWithImage = (image: string) => deployment({ replicas: image.length, ...templateWith({ name: 'c', image }) });
+  const live = update(deploymentKind, 'kubectl', undefined, deploymentWithImage('i'));
+  const { message, causes } = catchConflict(() => apply(deploymentKind, 'two', live, deploymentWithImage('i:2')));
   t.equal(
     message,
     'Apply failed with 2 conflicts: conflicts with "kubectl" using apps/v1:\n' +
@@ -125,8 +125,8 @@ const clientSideApply = (data: Record<string, string>) =>
 t.test('kubectl can switch from client-side to server-side apply without conflicts', async (t) => {
   const appliedObject = apply(configMapKind, 'kubectl', clientSideApply({ a: '1', b: '1' }), configMapWith({ a: '2', b: '1' }));
   t.strictSame(appliedObject.data, { a: '2', b: '1' });
-  const written: unknown = JSON.parse(appliedObject.metadata.annotations?.[lastAppliedKey] ?? '');
-  t.match(written, { data: { a: '2', b: '1' } }, 'the last-applied annotation is updated');
+  const lastApplied: unknown = JSON.parse(appliedObject.metadata.annotations?.[lastAppliedKey] ?? '');
+  t.match(lastApplied, { data: { a: '2', b: '1' } }, 'the last-applied annotation is updated');
   t.throws(
     () => apply(configMapKind, 'other', clientSideApply({ a: '1' }), configMapWith({ a: '2' })),
     /conflict with "kubectl-client-side-apply" using v1: .data.a/,
@@ -180,9 +180,9 @@ t.test('an item that its first owner abandons keeps only the fields of its other
     deployment(templateWith({ name: 'a', image: 'a', tty: true })),
   );
   const afterSecond = apply(deploymentKind, 'two', afterFirst, deployment(templateWith({ name: 'a', stdin: true })));
-  const third = apply(deploymentKind, 'one', afterSecond, deployment({ template: { spec: {} } }));
-  t.match(third.spec, { template: { spec: { containers: [{ name: 'a', stdin: true }] } } });
-  t.notMatch(JSON.stringify(third.spec), /tty|image/);
+  const afterThird = apply(deploymentKind, 'one', afterSecond, deployment({ template: { spec: {} } }));
+  t.match(afterThird.spec, { template: { spec: { containers: [{ name: 'a', stdin: true }] } } });
+  t.notMatch(JSON.stringify(afterThird.spec), /tty|image/);
 });
 
 t.test('a port without a protocol matches the live port with the default protocol', async (t) => {
@@ -215,16 +215,16 @@ t.test('each value of a set belongs to the manager that applied it', async (t) =
 
 t.test('a duplicate key in an applied list is refused', async (t) => {
   const serviceWithPorts = (...servicePorts: object[]) => ({ metadata: { name: 's' }, spec: { ports: servicePorts } });
-  const twice = serviceWithPorts({ port: 80, name: 'a' }, { port: 80, protocol: 'TCP', name: 'b' });
+  const withDuplicatePort = serviceWithPorts({ port: 80, name: 'a' }, { port: 80, protocol: 'TCP', name: 'b' });
   const afterFirst = apply(serviceKind, 'one', undefined, serviceWithPorts({ port: 80 }));
   const expectedError =
     '500 failed to create typed patch object (/s; /v1, Kind=Service): .spec.ports: duplicate entries for key [port=80,protocol="TCP"]';
   t.equal(
-    apiErrorOf(() => apply(serviceKind, 'one', afterFirst, twice)),
+    apiErrorOf(() => apply(serviceKind, 'one', afterFirst, withDuplicatePort)),
     expectedError,
   );
   t.equal(
-    apiErrorOf(() => apply(serviceKind, 'one', undefined, twice)),
+    apiErrorOf(() => apply(serviceKind, 'one', undefined, withDuplicatePort)),
     expectedError,
     'on creation too',
   );

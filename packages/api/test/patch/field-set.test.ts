@@ -30,17 +30,17 @@ const uniqueSortedPaths = (fieldPaths: readonly (readonly string[])[]) =>
   [...new Set(fieldPaths.map((path) => path.join('')))].sort();
 const sortedPathsOf = (set: FieldSet) => uniqueSortedPaths(memberPaths(set));
 
-function setOf(pathList: readonly (readonly string[])[]): FieldSet {
-  const single = (path: readonly string[]) =>
+function buildFieldSet(pathList: readonly (readonly string[])[]): FieldSet {
+  const setOfPath = (path: readonly string[]) =>
     path.reduceRight<FieldSet>((inner, element) => ({ [element]: inner }), {});
-  return pathList.map(single).reduce(union, {});
+  return pathList.map(setOfPath).reduce(union, {});
 }
 
 t.test('operations on field sets give the same results as on sets of paths', async (t) => {
   for (let seed = 1; seed <= 3000; seed += 1) {
     const randomInt = seededRandom(seed);
     const [leftPaths, rightPaths] = [randomPaths(randomInt), randomPaths(randomInt)];
-    const [a, b] = [setOf(leftPaths), setOf(rightPaths)];
+    const [a, b] = [buildFieldSet(leftPaths), buildFieldSet(rightPaths)];
     const [pathsInA, pathsInB] = [uniqueSortedPaths(leftPaths), uniqueSortedPaths(rightPaths)];
     const expected = {
       itself: pathsInA,

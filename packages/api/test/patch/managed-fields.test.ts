@@ -26,8 +26,8 @@ t.test('fields without a manager belong to before-first-apply', async (t) => {
     catchConflict(() => apply(configMapKind, 'one', live, configMapWith({ a: '2' }))).message,
     /conflict with "before-first-apply" using v1: \.data\.a$/,
   );
-  const same = apply(configMapKind, 'one', live, configMapWith({ a: '1' }));
-  t.strictSame(managersOf(same), ['one Apply', 'before-first-apply Update']);
+  const afterApply = apply(configMapKind, 'one', live, configMapWith({ a: '1' }));
+  t.strictSame(managersOf(afterApply), ['one Apply', 'before-first-apply Update']);
 });
 
 t.test('the name, the namespace and server-set metadata have no manager', async (t) => {
@@ -156,8 +156,8 @@ t.test('merging large objects that shrink, or cause conflicts, takes linear time
   const pod = applyIntent({ ...writeContext(podKind, 'a'), force }, undefined, podWith(count, 'x'));
   const largeConfigMap = applyIntent({ ...writeContext(configMapKind, 'a'), force }, undefined, configMapOfSize(2 * count));
   const cpuAtStart = process.cpuUsage();
-  const shrunk = applyIntent({ ...writeContext(podKind, 'a'), force }, pod, podWith(1, 'x'));
-  t.strictSame(shrunk.spec, podWith(1, 'x').spec);
+  const shrunkPod = applyIntent({ ...writeContext(podKind, 'a'), force }, pod, podWith(1, 'x'));
+  t.strictSame(shrunkPod.spec, podWith(1, 'x').spec);
   t.strictSame(applyIntent({ ...writeContext(configMapKind, 'a'), force }, largeConfigMap, configMapOfSize(1)).data, { k0: '' });
   const { causes } = catchConflict(() =>
     applyIntent({ ...writeContext(podKind, 'b'), force }, pod, podWith(count, 'y')),
@@ -181,13 +181,13 @@ t.test('conflicts and ownership transfers work across API versions', async (t) =
     v1,
     update(v2, 'newer', undefined, { metadata, spec: { scaleTargetRef, maxReplicas: 3, metrics } }),
   );
-  const spec = (percent: number) => ({ metadata, spec: { targetCPUUtilizationPercentage: percent } });
+  const hpaWithCpuTarget = (percent: number) => ({ metadata, spec: { targetCPUUtilizationPercentage: percent } });
   t.strictSame(
-    catchConflict(() => apply(v1, 'older', live, spec(50))).causes,
+    catchConflict(() => apply(v1, 'older', live, hpaWithCpuTarget(50))).causes,
     [],
     'applying the same value causes no conflict',
   );
-  t.strictSame(catchConflict(() => apply(v1, 'older', live, spec(60))).causes, [
+  t.strictSame(catchConflict(() => apply(v1, 'older', live, hpaWithCpuTarget(60))).causes, [
     {
       reason: 'FieldManagerConflict',
       message: 'conflict with "newer" using autoscaling/v2',
@@ -196,7 +196,7 @@ t.test('conflicts and ownership transfers work across API versions', async (t) =
   ]);
   const fullSpec = { scaleTargetRef, maxReplicas: 3, targetCPUUtilizationPercentage: 60 };
   for (const changedObject of [
-    apply(v1, 'older', live, spec(60), { force: true }),
+    apply(v1, 'older', live, hpaWithCpuTarget(60), { force: true }),
     update(v1, 'older', live, { metadata, spec: fullSpec }),
   ]) {
     t.notMatch(fieldsOwnedBy(changedObject, 'newer'), { 'f:spec': { 'f:metrics': {} } });

@@ -61,27 +61,27 @@ const mergedLists: readonly (readonly [kind: string, path: string, key: string])
 for (const [kind, path, mergeKey] of mergedLists) {
   t.test(`${kind} ${path} merges by ${mergeKey}`, async (t) => {
     const hasNumericKey = ['containerPort', 'port'].includes(mergeKey);
-    const [firstKey, two, three] = hasNumericKey ? [1, 2, 3] : ['a', 'b', 'c'];
+    const [firstKey, secondKey, thirdKey] = hasNumericKey ? [1, 2, 3] : ['a', 'b', 'c'];
     const itemWithKey = (value: unknown, fields: object = {}) => ({ [mergeKey]: value, ...fields });
     const applyPatch = (target: object, changes: object) => strategicMergePatch(schemaOf(kind), target, changes);
-    const target = nestAt(path, [itemWithKey(firstKey, { x: 1, y: 1 }), itemWithKey(two)]);
+    const target = nestAt(path, [itemWithKey(firstKey, { x: 1, y: 1 }), itemWithKey(secondKey)]);
     t.strictSame(
       applyPatch(target, nestAt(path, [itemWithKey(firstKey, { y: 2 })])),
-      nestAt(path, [itemWithKey(firstKey, { x: 1, y: 2 }), itemWithKey(two)]),
+      nestAt(path, [itemWithKey(firstKey, { x: 1, y: 2 }), itemWithKey(secondKey)]),
       'an item is merged',
     );
     t.strictSame(
-      applyPatch(target, nestAt(path, [itemWithKey(three)])),
-      nestAt(path, [itemWithKey(three), itemWithKey(firstKey, { x: 1, y: 1 }), itemWithKey(two)]),
+      applyPatch(target, nestAt(path, [itemWithKey(thirdKey)])),
+      nestAt(path, [itemWithKey(thirdKey), itemWithKey(firstKey, { x: 1, y: 1 }), itemWithKey(secondKey)]),
     );
     t.strictSame(
       applyPatch(target, nestAt(path, [itemWithKey(firstKey, { $patch: 'delete' })])),
-      nestAt(path, [itemWithKey(two)]),
+      nestAt(path, [itemWithKey(secondKey)]),
       'deleted',
     );
     t.strictSame(
-      applyPatch(target, nestAt(path, [{ $patch: 'replace' }, itemWithKey(three)])),
-      nestAt(path, [itemWithKey(three)]),
+      applyPatch(target, nestAt(path, [{ $patch: 'replace' }, itemWithKey(thirdKey)])),
+      nestAt(path, [itemWithKey(thirdKey)]),
       'replaced',
     );
   });
@@ -136,7 +136,7 @@ interface Row {
 }
 
 const withContainers = (...items: object[]) => ({ spec: { containers: items } });
-const volumes = (...items: object[]) => ({ spec: { volumes: items } });
+const withVolumes = (...items: object[]) => ({ spec: { volumes: items } });
 
 /**
  * Examples from the contributors' guide (strategic-merge-patch.md) and from "Update API Objects
@@ -232,15 +232,15 @@ const rows: readonly Row[] = [
   },
   {
     name: 'retainKeys changes the source of a volume',
-    target: volumes({ name: 'v', emptyDir: {} }, { name: 'w', emptyDir: {} }),
-    patch: volumes({ name: 'v', $retainKeys: ['name', 'secret'], secret: { secretName: 's' } }),
-    result: volumes({ name: 'v', secret: { secretName: 's' } }, { name: 'w', emptyDir: {} }),
+    target: withVolumes({ name: 'v', emptyDir: {} }, { name: 'w', emptyDir: {} }),
+    patch: withVolumes({ name: 'v', $retainKeys: ['name', 'secret'], secret: { secretName: 's' } }),
+    result: withVolumes({ name: 'v', secret: { secretName: 's' } }, { name: 'w', emptyDir: {} }),
   },
   {
     name: 'without retainKeys both volume sources stay',
-    target: volumes({ name: 'v', emptyDir: {} }),
-    patch: volumes({ name: 'v', secret: { secretName: 's' } }),
-    result: volumes({ name: 'v', emptyDir: {}, secret: { secretName: 's' } }),
+    target: withVolumes({ name: 'v', emptyDir: {} }),
+    patch: withVolumes({ name: 'v', secret: { secretName: 's' } }),
+    result: withVolumes({ name: 'v', emptyDir: {}, secret: { secretName: 's' } }),
   },
   {
     name: 'a key that retainKeys does not name may be removed',

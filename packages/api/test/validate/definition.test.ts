@@ -3,7 +3,7 @@ import { type CustomResourceDefinition, crdKind, type Schema, validate } from '.
 
 const stringSchema = { type: 'string' };
 const rootPath = 'spec.validation.openAPIV3Schema';
-const spec = `${rootPath}.properties[spec]`;
+const specPath = `${rootPath}.properties[spec]`;
 const objectSchema = (properties: Record<string, Schema>, overrides: Schema = {}): Schema => ({
   type: 'object',
   properties,
@@ -13,13 +13,13 @@ const objectSchema = (properties: Record<string, Schema>, overrides: Schema = {}
 type Spec = NonNullable<CustomResourceDefinition['spec']>;
 type Version = Spec['versions'][number];
 
-function crdWith(overrides: Partial<Spec> = {}, version: Partial<Version> = {}, name = 'xs.e.com') {
+function crdWith(overrides: Partial<Spec> = {}, versionOverrides: Partial<Version> = {}, name = 'xs.e.com') {
   const fullVersion: Version = {
     name: 'v1',
     served: true,
     storage: true,
     schema: { openAPIV3Schema: objectSchema({ spec: { type: 'object' } }) },
-    ...version,
+    ...versionOverrides,
   };
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
@@ -43,7 +43,7 @@ function validationErrors(crd: CustomResourceDefinition, oldCrd?: CustomResource
 }
 
 const validNames = { plural: 'xs', singular: 'x', kind: 'X', listKind: 'XList' };
-const version = (name: string, overrides: Partial<Version> = {}): Version => ({
+const buildVersion = (name: string, overrides: Partial<Version> = {}): Version => ({
   name,
   served: true,
   storage: false,
@@ -71,7 +71,7 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
     ],
     [
       'has one storage version',
-      crdWith({ versions: [version('v1'), version('v2')] }),
+      crdWith({ versions: [buildVersion('v1'), buildVersion('v2')] }),
       [
         /^spec.versions: .*"Name":"v2".*: must have exactly one version marked as storage version/,
         'status.storedVersions: Invalid value: null: must have at least one stored version',
@@ -79,7 +79,7 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
     ],
     [
       'has no two versions of one name',
-      crdWith({ versions: [version('v1', { storage: true }), version('v1')] }),
+      crdWith({ versions: [buildVersion('v1', { storage: true }), buildVersion('v1')] }),
       [/^spec.versions: .*: must contain unique version names/],
     ],
     [
@@ -181,7 +181,7 @@ t.test('an established CRD cannot change its scope or kind, or drop a stored ver
     'spec.scope: Invalid value: "Cluster": field is immutable',
     'spec.names.kind: Invalid value: "Y": field is immutable',
   ]);
-  const withoutStoredVersion = { ...crdWith({ versions: [version('v2', { storage: true })] }), status: oldCrd.status };
+  const withoutStoredVersion = { ...crdWith({ versions: [buildVersion('v2', { storage: true })] }), status: oldCrd.status };
   t.match(validationErrors(withoutStoredVersion, oldCrd), [
     'must have the storage version v2',
     'status.storedVersions[0]: Invalid value: "v1": missing from spec.versions; v1 was previously',
@@ -189,19 +189,19 @@ t.test('an established CRD cannot change its scope or kind, or drop a stored ver
 });
 
 /** The schema of the field `spec`, and the expected errors. */
-const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])[] = [
+const schemaCases: readonly (readonly [schema: Schema, findings: readonly string[]])[] = [
   [{ type: 'object' }, []],
-  [{}, [`${spec}.type: Required value: must not be empty for specified object fields`]],
-  [{ type: 'array' }, [`${spec}.items: Required value: must be specified`]],
+  [{}, [`${specPath}.type: Required value: must not be empty for specified object fields`]],
+  [{ type: 'array' }, [`${specPath}.items: Required value: must be specified`]],
   [
     { type: 'array', items: {} },
-    [`${spec}.items.type: Required value: must not be empty for specified array items`],
+    [`${specPath}.items.type: Required value: must not be empty for specified array items`],
   ],
   [
     { type: 'null' },
     [
-      `${spec}.type: Unsupported value: "null": supported values: "array", "boolean", "integer", "number", "object", "string"`,
-      `${spec}.type: Forbidden: type cannot be set to null, use nullable as an alternative`,
+      `${specPath}.type: Unsupported value: "null": supported values: "array", "boolean", "integer", "number", "object", "string"`,
+      `${specPath}.type: Forbidden: type cannot be set to null, use nullable as an alternative`,
     ],
   ],
   [{ 'x-kubernetes-preserve-unknown-fields': true }, []],
@@ -217,19 +217,19 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
   [{ 'x-kubernetes-int-or-string': true, type: 'string' }, []],
   [
     { type: 'string', anyOf: [{ type: 'string' }] },
-    [`${spec}.anyOf[0].type: Forbidden: must be empty to be structural`],
+    [`${specPath}.anyOf[0].type: Forbidden: must be empty to be structural`],
   ],
   [
     { type: 'string', allOf: [{ description: 'x' }] },
-    [`${spec}.allOf[0].description: Forbidden: must be empty to be structural`],
+    [`${specPath}.allOf[0].description: Forbidden: must be empty to be structural`],
   ],
   [
     { type: 'string', not: { default: 'x' } },
-    [`${spec}.not.default: Forbidden: must be undefined to be structural`],
+    [`${specPath}.not.default: Forbidden: must be undefined to be structural`],
   ],
   [
     { type: 'string', oneOf: [{ nullable: true }] },
-    [`${spec}.oneOf[0].nullable: Forbidden: must be false to be structural`],
+    [`${specPath}.oneOf[0].nullable: Forbidden: must be false to be structural`],
   ],
   [objectSchema({ a: stringSchema }, { anyOf: [{ properties: { a: { minLength: 1 } } }] }), []],
   [objectSchema({ a: stringSchema }, { anyOf: [{ properties: { b: { minLength: 1 } } }] }), []],
@@ -237,41 +237,41 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
   [
     { type: 'array', items: stringSchema, uniqueItems: true },
     [
-      `${spec}.uniqueItems: Forbidden: uniqueItems cannot be set to true since the runtime complexity becomes quadratic`,
+      `${specPath}.uniqueItems: Forbidden: uniqueItems cannot be set to true since the runtime complexity becomes quadratic`,
     ],
   ],
   [
     objectSchema({ a: stringSchema }, { additionalProperties: { type: 'string' } }),
-    [`${spec}.additionalProperties: Forbidden: additionalProperties and properties are mutual exclusive`],
+    [`${specPath}.additionalProperties: Forbidden: additionalProperties and properties are mutual exclusive`],
   ],
   [
     { type: 'string', pattern: '(' },
     [
-      `${spec}.pattern: Invalid value: "(": must be a valid regular expression, but isn't: error parsing regexp: missing closing ): \`(\``,
+      `${specPath}.pattern: Invalid value: "(": must be a valid regular expression, but isn't: error parsing regexp: missing closing ): \`(\``,
     ],
   ],
   [
     { type: 'string', pattern: '(a{1,1000}b{1,1000}){1,100}' },
     [
-      `${spec}.pattern: Invalid value: "(a{1,1000}b{1,1000}){1,100}": must be a valid regular expression, but isn't: expression too large: repetitions make about 400300 instructions of it; 50000 are allowed`,
+      `${specPath}.pattern: Invalid value: "(a{1,1000}b{1,1000}){1,100}": must be a valid regular expression, but isn't: expression too large: repetitions make about 400300 instructions of it; 50000 are allowed`,
     ],
   ],
   [
     { type: 'string', pattern: '(?!a)' },
     [
-      `${spec}.pattern: Invalid value: "(?!a)": must be a valid regular expression, but isn't: error parsing regexp: invalid or unsupported Perl syntax: \`(?!\``,
+      `${specPath}.pattern: Invalid value: "(?!a)": must be a valid regular expression, but isn't: error parsing regexp: invalid or unsupported Perl syntax: \`(?!\``,
     ],
   ],
   [
     { type: 'array', items: stringSchema, 'x-kubernetes-list-map-keys': ['a'] },
     [
-      `${spec}.x-kubernetes-list-type: Required value: must be map if x-kubernetes-list-map-keys is non-empty`,
+      `${specPath}.x-kubernetes-list-type: Required value: must be map if x-kubernetes-list-map-keys is non-empty`,
     ],
   ],
   [
     { type: 'array', items: objectSchema({}), 'x-kubernetes-list-type': 'map' },
     [
-      `${spec}.x-kubernetes-list-map-keys: Required value: must not be empty if x-kubernetes-list-type is map`,
+      `${specPath}.x-kubernetes-list-map-keys: Required value: must not be empty if x-kubernetes-list-type is map`,
     ],
   ],
   [
@@ -282,7 +282,7 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
       'x-kubernetes-list-map-keys': ['a'],
     },
     [
-      `${spec}.items.properties[a].default: Required value: this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property`,
+      `${specPath}.items.properties[a].default: Required value: this property is in x-kubernetes-list-map-keys, so it must have a default or be a required property`,
     ],
   ],
   [
@@ -293,32 +293,32 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
       'x-kubernetes-list-map-keys': ['a', 'b'],
     },
     [
-      `${spec}.x-kubernetes-list-map-keys: Invalid value: ["a","b"]: entries must all be names of item properties`,
+      `${specPath}.x-kubernetes-list-map-keys: Invalid value: ["a","b"]: entries must all be names of item properties`,
     ],
   ],
   [
     { type: 'array', items: objectSchema({}), 'x-kubernetes-list-type': 'set' },
     [
-      `${spec}.items.x-kubernetes-map-type: Invalid value: null: must be atomic as item of a list with x-kubernetes-list-type=set`,
+      `${specPath}.items.x-kubernetes-map-type: Invalid value: null: must be atomic as item of a list with x-kubernetes-list-type=set`,
     ],
   ],
   [
     { type: 'string', 'x-kubernetes-list-type': 'set' },
-    [`${spec}.type: Invalid value: "string": must be array if x-kubernetes-list-type is specified`],
+    [`${specPath}.type: Invalid value: "string": must be array if x-kubernetes-list-type is specified`],
   ],
   [
     { type: 'array', items: stringSchema, 'x-kubernetes-list-type': 'bag' },
-    [`${spec}.x-kubernetes-list-type: Unsupported value: "bag": supported values: "atomic", "set", "map"`],
+    [`${specPath}.x-kubernetes-list-type: Unsupported value: "bag": supported values: "atomic", "set", "map"`],
   ],
   [
     { type: 'object', 'x-kubernetes-embedded-resource': true },
     [
-      `${spec}.properties: Required value: must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields`,
+      `${specPath}.properties: Required value: must not be empty if x-kubernetes-embedded-resource is true without x-kubernetes-preserve-unknown-fields`,
     ],
   ],
   [
     { type: 'object', 'x-kubernetes-preserve-unknown-fields': false },
-    [`${spec}.x-kubernetes-preserve-unknown-fields: Invalid value: false: must be true or undefined`],
+    [`${specPath}.x-kubernetes-preserve-unknown-fields: Invalid value: false: must be true or undefined`],
   ],
   [
     {
@@ -333,21 +333,21 @@ const schemas: readonly (readonly [schema: Schema, findings: readonly string[]])
       '[1].message: Invalid value: "a\\nb": must not contain line breaks',
       '[1].reason: Unsupported value: "A": supported values: "FieldValueDuplicate", "FieldValueForbidden", "FieldValueInvalid", "FieldValueRequired"',
       '[1].fieldPath: Invalid value: ".a": must be a valid path',
-    ].map((error) => `${spec}.x-kubernetes-validations${error}`),
+    ].map((error) => `${specPath}.x-kubernetes-validations${error}`),
   ],
   [{ type: 'integer', default: 5, minimum: 1 }, []],
   [
     { type: 'integer', default: 'five' },
-    [`${spec}.default: Invalid value: "string":  in body must be of type integer: "string"`],
+    [`${specPath}.default: Invalid value: "string":  in body must be of type integer: "string"`],
   ],
   [
     objectSchema({ a: stringSchema }, { default: { b: 1 } }),
-    [`${spec}.default: Invalid value: {"b":1}: must not have unknown fields`],
+    [`${specPath}.default: Invalid value: {"b":1}: must not have unknown fields`],
   ],
 ];
 
 t.test('schemas must be structural', async (t) => {
-  for (const [schema, expectedErrors] of schemas) {
+  for (const [schema, expectedErrors] of schemaCases) {
     const crd = crdWith({}, { schema: { openAPIV3Schema: objectSchema({ spec: schema }) } });
     t.strictSame(validationErrors(crd), expectedErrors, JSON.stringify(schema));
   }
@@ -377,8 +377,8 @@ t.test('schemas must be structural', async (t) => {
 
 t.test('errors name the version if the schemas of the versions differ', async (t) => {
   const versions = [
-    version('v1', { storage: true }),
-    version('v2', { schema: { openAPIV3Schema: objectSchema({ spec: {} }) } }),
+    buildVersion('v1', { storage: true }),
+    buildVersion('v2', { schema: { openAPIV3Schema: objectSchema({ spec: {} }) } }),
   ];
   t.strictSame(validationErrors(crdWith({ versions })), [
     'spec.versions[1].schema.openAPIV3Schema.properties[spec].type: Required value: must not be empty for specified object fields',

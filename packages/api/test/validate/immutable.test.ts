@@ -2,18 +2,18 @@ import t from 'tap';
 import { findResourceByName } from '../../src/index.js';
 import { validationErrors } from '../support.js';
 
-const version = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } };
+const crdVersion = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } };
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
 const jobPodTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 const selector = { matchLabels: { a: 'b' } };
-const storage = { resources: { requests: { storage: '1Gi' } } };
+const storageRequest = { resources: { requests: { storage: '1Gi' } } };
 const crdSpec = {
   group: 'e.com',
   scope: 'Cluster',
   names: { plural: 'xs', kind: 'X' },
-  versions: [version],
+  versions: [crdVersion],
 };
-const volume = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
+const volumeSpec = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
 
 const kindOf = (kindName: string) => {
   const kind = findResourceByName(kindName);
@@ -22,7 +22,7 @@ const kindOf = (kindName: string) => {
 };
 
 /** A kind, the old object, the new object, and the expected errors. */
-const updates: readonly (readonly [kind: string, before: object, after: object, wrong: readonly string[]])[] =
+const updateCases: readonly (readonly [kind: string, before: object, after: object, wrong: readonly string[]])[] =
   [
     [
       'sc',
@@ -87,28 +87,28 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
     ],
     [
       'pv',
-      { spec: volume },
-      { spec: { ...volume, hostPath: { path: '/e' } } },
+      { spec: volumeSpec },
+      { spec: { ...volumeSpec, hostPath: { path: '/e' } } },
       ['spec.persistentvolumesource: Forbidden: spec.persistentvolumesource is immutable after creation'],
     ],
     [
       'pvc',
-      { spec: { accessModes: ['ReadWriteOnce'], ...storage } },
-      { spec: { accessModes: ['ReadWriteMany'], ...storage } },
+      { spec: { accessModes: ['ReadWriteOnce'], ...storageRequest } },
+      { spec: { accessModes: ['ReadWriteMany'], ...storageRequest } },
       [
         'spec: Forbidden: spec is immutable after creation except resources.requests and volumeAttributesClassName for bound claims',
       ],
     ],
     [
       'pvc',
-      { spec: { accessModes: ['ReadWriteOnce'], ...storage } },
-      { spec: { accessModes: ['ReadWriteOnce'], ...storage, volumeName: 'v' } },
+      { spec: { accessModes: ['ReadWriteOnce'], ...storageRequest } },
+      { spec: { accessModes: ['ReadWriteOnce'], ...storageRequest, volumeName: 'v' } },
       [],
     ],
     [
       'pvc',
       {
-        spec: { accessModes: ['ReadWriteOnce'], ...storage, volumeName: 'v' },
+        spec: { accessModes: ['ReadWriteOnce'], ...storageRequest, volumeName: 'v' },
         status: { phase: 'Bound', capacity: { storage: '1Gi' } },
       },
       {
@@ -123,7 +123,7 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
     [
       'pvc',
       {
-        spec: { accessModes: ['ReadWriteOnce'], ...storage, volumeName: 'v' },
+        spec: { accessModes: ['ReadWriteOnce'], ...storageRequest, volumeName: 'v' },
         status: { phase: 'Bound', capacity: { storage: '1Gi' } },
       },
       {
@@ -160,7 +160,7 @@ const updates: readonly (readonly [kind: string, before: object, after: object, 
   ];
 
 t.test('immutable fields', async (t) => {
-  for (const [kindName, oldObject, newObject, expectedErrors] of updates) {
+  for (const [kindName, oldObject, newObject, expectedErrors] of updateCases) {
     const actualErrors = validationErrors(
       kindOf(kindName),
       { metadata: { name: 'x' }, ...newObject },

@@ -29,57 +29,57 @@ const mapSchema = (additionalProperties: Schema, overrides: Schema = {}): Schema
 });
 const intOrString: Schema = { 'x-kubernetes-int-or-string': true };
 const preserveUnknown: Schema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
-const wrongType = (expectedType: string, actualType: string) =>
+const typeError = (expectedType: string, actualType: string) =>
   `x: Invalid value: "${actualType}": x in body must be of type ${expectedType}: "${actualType}"`;
-const shouldError = (value: unknown, detail: string) =>
+const constraintError = (value: unknown, detail: string) =>
   `x: Invalid value: ${JSON.stringify(value)}: x in body should ${detail}`;
 const compositeError = (detail: string) => `<nil>: Invalid value: "": "x" must ${detail}`;
 
 /** The schema of the field `x`, its value, and all expected errors. */
 const validationCases: readonly (readonly [schema: Schema, value: unknown, findings: readonly string[]])[] = [
   [stringType, 'a', []],
-  [stringType, 1, [wrongType('string', 'integer')]],
-  [stringType, 1.5, [wrongType('string', 'number')]],
-  [stringType, true, [wrongType('string', 'boolean')]],
-  [stringType, [], [wrongType('string', 'array')]],
-  [stringType, {}, [wrongType('string', 'object')]],
-  [stringType, null, [wrongType('string', 'null')]],
+  [stringType, 1, [typeError('string', 'integer')]],
+  [stringType, 1.5, [typeError('string', 'number')]],
+  [stringType, true, [typeError('string', 'boolean')]],
+  [stringType, [], [typeError('string', 'array')]],
+  [stringType, {}, [typeError('string', 'object')]],
+  [stringType, null, [typeError('string', 'null')]],
   [{ ...stringType, nullable: true }, null, []],
   [integerType, 1, []],
-  [integerType, 1.5, [wrongType('integer', 'number')]],
-  [integerType, '1', [wrongType('integer', 'string')]],
+  [integerType, 1.5, [typeError('integer', 'number')]],
+  [integerType, '1', [typeError('integer', 'string')]],
   [numberType, 1, []],
   [numberType, 1.5, []],
   [booleanType, false, []],
-  [booleanType, 'true', [wrongType('boolean', 'string')]],
-  [objectSchema({}), [], [wrongType('object', 'array')]],
-  [listSchema(stringType), {}, [wrongType('array', 'object')]],
+  [booleanType, 'true', [typeError('boolean', 'string')]],
+  [objectSchema({}), [], [typeError('object', 'array')]],
+  [listSchema(stringType), {}, [typeError('array', 'object')]],
   [intOrString, 5, []],
   [intOrString, '50%', []],
-  [intOrString, true, [wrongType('integer,string', 'boolean')]],
-  [intOrString, 1.5, [wrongType('integer,string', 'number')]],
+  [intOrString, true, [typeError('integer,string', 'boolean')]],
+  [intOrString, 1.5, [typeError('integer,string', 'number')]],
   [{ ...stringType, enum: ['a', 'b'] }, 'a', []],
   [{ ...stringType, enum: ['a', 'b'] }, 'c', ['x: Unsupported value: "c": supported values: "a", "b"']],
   [{ ...integerType, enum: [1, 2] }, 3, ['x: Unsupported value: 3: supported values: "1", "2"']],
   [{ ...stringType, pattern: '^a+$' }, 'aa', []],
-  [{ ...stringType, pattern: '^a+$' }, 'ab', [shouldError('ab', "match '^a+$'")]],
+  [{ ...stringType, pattern: '^a+$' }, 'ab', [constraintError('ab', "match '^a+$'")]],
   [{ ...stringType, pattern: 'b' }, 'abc', []],
   [
     { ...stringType, pattern: '^(a+)+$' },
     `${'a'.repeat(5000)}!`,
-    [shouldError(`${'a'.repeat(5000)}!`, "match '^(a+)+$'")],
+    [constraintError(`${'a'.repeat(5000)}!`, "match '^(a+)+$'")],
   ],
   [{ ...stringType, pattern: '^[[:alpha:]]+$' }, 'abc', []],
-  [{ ...stringType, minLength: 2 }, 'a', [shouldError('a', 'be at least 2 chars long')]],
+  [{ ...stringType, minLength: 2 }, 'a', [constraintError('a', 'be at least 2 chars long')]],
   [{ ...stringType, maxLength: 2 }, 'abc', ['x: Too long: may not be more than 2 bytes']],
   [{ ...stringType, maxLength: 2 }, '\u{1F600}\u{1F600}', []],
-  [{ ...integerType, minimum: 1 }, 0, [shouldError(0, 'be greater than or equal to 1')]],
-  [{ ...integerType, minimum: 1, exclusiveMinimum: true }, 1, [shouldError(1, 'be greater than 1')]],
-  [{ ...integerType, maximum: 9 }, 10, [shouldError(10, 'be less than or equal to 9')]],
-  [{ ...integerType, maximum: 9, exclusiveMaximum: true }, 9, [shouldError(9, 'be less than 9')]],
-  [{ ...integerType, multipleOf: 5 }, 12, [shouldError(12, 'be a multiple of 5')]],
+  [{ ...integerType, minimum: 1 }, 0, [constraintError(0, 'be greater than or equal to 1')]],
+  [{ ...integerType, minimum: 1, exclusiveMinimum: true }, 1, [constraintError(1, 'be greater than 1')]],
+  [{ ...integerType, maximum: 9 }, 10, [constraintError(10, 'be less than or equal to 9')]],
+  [{ ...integerType, maximum: 9, exclusiveMaximum: true }, 9, [constraintError(9, 'be less than 9')]],
+  [{ ...integerType, multipleOf: 5 }, 12, [constraintError(12, 'be a multiple of 5')]],
   [{ ...numberType, multipleOf: 0.1 }, 0.3, []],
-  [listSchema(stringType, { minItems: 1 }), [], [shouldError(0, 'have at least 1 items')]],
+  [listSchema(stringType, { minItems: 1 }), [], [constraintError(0, 'have at least 1 items')]],
   [listSchema(stringType, { maxItems: 1 }), ['a', 'b'], ['x: Too many: 2: must have at most 1 item']],
   [
     listSchema(integerType),
@@ -87,7 +87,7 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
     ['x[1]: Invalid value: "string": x[1] in body must be of type integer: "string"'],
   ],
   [listSchema(integerType), [null], ['x[0]: Invalid value: "null": x[0] in body must be of type integer: "null"']],
-  [mapSchema(stringType, { minProperties: 1 }), {}, [shouldError(0, 'have at least 1 properties')]],
+  [mapSchema(stringType, { minProperties: 1 }), {}, [constraintError(0, 'have at least 1 properties')]],
   [mapSchema(stringType, { maxProperties: 1 }), { a: 'a', b: 'b' }, ['x: Too many: 2: must have at most 1 item']],
   [mapSchema(integerType), { a: 'b' }, ['x.a: Invalid value: "string": x.a in body must be of type integer: "string"']],
   [objectSchema({ a: stringType }, { required: ['a', 'b'] }), {}, ['x.a: Required value', 'x.b: Required value']],
@@ -101,20 +101,20 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
   [
     { ...stringType, format: 'date-time' },
     '2023-02-29T10:00:00Z',
-    [wrongType('date-time', '2023-02-29T10:00:00Z')],
+    [typeError('date-time', '2023-02-29T10:00:00Z')],
   ],
-  [{ ...stringType, format: 'date' }, '2024-13-01', [wrongType('date', '2024-13-01')]],
+  [{ ...stringType, format: 'date' }, '2024-13-01', [typeError('date', '2024-13-01')]],
   [{ ...stringType, format: 'duration' }, '1h30m', []],
-  [{ ...stringType, format: 'duration' }, 'soon', [wrongType('duration', 'soon')]],
-  [{ ...stringType, format: 'ipv4' }, '10.0.0.256', [wrongType('ipv4', '10.0.0.256')]],
+  [{ ...stringType, format: 'duration' }, 'soon', [typeError('duration', 'soon')]],
+  [{ ...stringType, format: 'ipv4' }, '10.0.0.256', [typeError('ipv4', '10.0.0.256')]],
   [{ ...stringType, format: 'ipv6' }, 'fe80::1', []],
-  [{ ...stringType, format: 'ipv6' }, '::1::', [wrongType('ipv6', '::1::')]],
-  [{ ...stringType, format: 'cidr' }, '10.0.0.0/33', [wrongType('cidr', '10.0.0.0/33')]],
+  [{ ...stringType, format: 'ipv6' }, '::1::', [typeError('ipv6', '::1::')]],
+  [{ ...stringType, format: 'cidr' }, '10.0.0.0/33', [typeError('cidr', '10.0.0.0/33')]],
   [{ ...stringType, format: 'uuid' }, '123e4567-e89b-12d3-a456-426614174000', []],
-  [{ ...stringType, format: 'email' }, 'nobody', [wrongType('email', 'nobody')]],
-  [{ ...stringType, format: 'hostname' }, '-a', [wrongType('hostname', '-a')]],
+  [{ ...stringType, format: 'email' }, 'nobody', [typeError('email', 'nobody')]],
+  [{ ...stringType, format: 'hostname' }, '-a', [typeError('hostname', '-a')]],
   [{ ...stringType, format: 'byte' }, 'YQ==', []],
-  [{ ...stringType, format: 'byte' }, 'YQ', [wrongType('byte', 'YQ')]],
+  [{ ...stringType, format: 'byte' }, 'YQ', [typeError('byte', 'YQ')]],
   [{ ...stringType, format: 'of-our-own' }, 'anything', []],
   [{ ...integerType, anyOf: [{ minimum: 10 }, { maximum: 2 }] }, 1, []],
   [
@@ -122,7 +122,7 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
     5,
     [
       compositeError('validate at least one schema (anyOf)'),
-      shouldError(5, 'be greater than or equal to 10'),
+      constraintError(5, 'be greater than or equal to 10'),
     ],
   ],
   [
@@ -140,15 +140,15 @@ const validationCases: readonly (readonly [schema: Schema, value: unknown, findi
     { ...integerType, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
     1,
     [
-      shouldError(1, 'be greater than or equal to 3'),
-      shouldError(1, 'be a multiple of 2'),
+      constraintError(1, 'be greater than or equal to 3'),
+      constraintError(1, 'be a multiple of 2'),
       compositeError('validate all the schemas (allOf). None validated'),
     ],
   ],
   [
     { ...integerType, allOf: [{ minimum: 3 }, { multipleOf: 2 }] },
     5,
-    [shouldError(5, 'be a multiple of 2'), compositeError('validate all the schemas (allOf)')],
+    [constraintError(5, 'be a multiple of 2'), compositeError('validate all the schemas (allOf)')],
   ],
   [{ ...integerType, not: { enum: [4] } }, 4, [compositeError('not validate the schema (not)')]],
   [{ ...integerType, not: { enum: [4] } }, 5, []],
@@ -188,7 +188,7 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
       ],
     },
   };
-  const updated = {
+  const updatedObject = {
     spec: {
       a: 'x',
       b: 2,
@@ -198,10 +198,10 @@ t.test('unchanged invalid values do not prevent an update', async (t) => {
       ],
     },
   };
-  t.strictSame(schemaValueErrors(schema, updated, oldObject), []);
-  const worse = { spec: { a: 'y', b: 2, items: [{ name: 'q', v: 2 }] } };
+  t.strictSame(schemaValueErrors(schema, updatedObject, oldObject), []);
+  const withNewErrors = { spec: { a: 'y', b: 2, items: [{ name: 'q', v: 2 }] } };
   t.strictSame(
-    schemaValueErrors(schema, worse, oldObject).map(({ field }) => field),
+    schemaValueErrors(schema, withNewErrors, oldObject).map(({ field }) => field),
     ['spec.a', 'spec.items[0].v'],
   );
 });

@@ -3,7 +3,7 @@ import { deploymentKind, replicaSetKind } from '../../src/index.js';
 import { validationErrors } from '../support.js';
 
 const container = { name: 'c', image: 'i' };
-const workload = (spec: object, template: object = {}) => ({
+const buildWorkload = (spec: object, template: object = {}) => ({
   metadata: { name: 'd' },
   spec: {
     selector: { matchLabels: { app: 'x' } },
@@ -16,11 +16,11 @@ const workload = (spec: object, template: object = {}) => ({
   },
 });
 const deploymentErrors = (spec: object, template: object = {}) =>
-  validationErrors(deploymentKind, workload(spec, template));
+  validationErrors(deploymentKind, buildWorkload(spec, template));
 
 t.test('a typical Deployment is valid', async (t) => {
   t.strictSame(deploymentErrors({}), []);
-  t.strictSame(validationErrors(replicaSetKind, workload({})), []);
+  t.strictSame(validationErrors(replicaSetKind, buildWorkload({})), []);
 });
 
 t.test('the selector of a workload must match its template, and is immutable', async (t) => {
@@ -34,9 +34,9 @@ t.test('the selector of a workload must match its template, and is immutable', a
   t.strictSame(deploymentErrors({ selector: { matchLabels: { app: 'y' } } }), [
     'spec.template.metadata.labels: Invalid value: {"app":"x"}: `selector` does not match template `labels`',
   ]);
-  const withNewSelector = workload({ selector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } });
+  const withNewSelector = buildWorkload({ selector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } });
   for (const kind of [deploymentKind, replicaSetKind])
-    t.match(validationErrors(kind, withNewSelector, workload({})), [
+    t.match(validationErrors(kind, withNewSelector, buildWorkload({})), [
       /^spec.selector: Invalid value: .*: field is immutable$/,
     ]);
 });

@@ -28,10 +28,10 @@ const errorsOf = (kind: KindInfo, fields: object, old?: object, subresource = ''
     subresource,
   );
 /** Removes the explanation of the name's format from an error. */
-const shorten = (text: string) => text.replace(/ (must )?(consist|be an empty string).*/, '');
+const trimExplanation = (text: string) => text.replace(/ (must )?(consist|be an empty string).*/, '');
 
 t.test('validation of object names by kind', async (t) => {
-  const nameErrors = (kind: KindInfo, text: string) => validationErrors(kind, { metadata: { name: text } }).map(shorten);
+  const nameErrors = (kind: KindInfo, text: string) => validationErrors(kind, { metadata: { name: text } }).map(trimExplanation);
   t.strictSame(validationErrors(configMapKind, {}), [
     'metadata.name: Required value: name or generateName is required',
   ]);
@@ -55,7 +55,7 @@ t.test('validation of object names by kind', async (t) => {
 
 t.test('validation of labels and annotations', async (t) => {
   const metadataErrors = (overrides: object) =>
-    validationErrors(configMapKind, { metadata: { name: 'x', ...overrides } }).map(shorten);
+    validationErrors(configMapKind, { metadata: { name: 'x', ...overrides } }).map(trimExplanation);
   t.strictSame(
     metadataErrors({ labels: { 'example.com/a': 'B_1', b: '' }, annotations: { 'A.b/C': 'anything: goes' } }),
     [],
@@ -101,7 +101,7 @@ t.test('validation of taints, pod CIDRs, addresses and quantities of nodes', asy
           { key: 'a', value: '-' },
         ],
       },
-    }).map(shorten),
+    }).map(trimExplanation),
     [
       'metadata.taints[0].key: Invalid value: "": name part must be non-empty',
       'metadata.taints[0].key: Invalid value: "": name part',
@@ -149,9 +149,9 @@ t.test("a node's podCIDRs and providerID can be set only once", async (t) => {
   t.strictSame(errorsOf(nodeKind, { spec: { podCIDR: '10.0.1.0' } }), [
     'spec.podCIDRs[0]: Invalid value: "10.0.1.0": must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)',
   ]);
-  const stored = { spec: { podCIDR: '10.0.1.0' } };
+  const storedNode = { spec: { podCIDR: '10.0.1.0' } };
   t.strictSame(
-    errorsOf(nodeKind, { ...stored, status: {} }, stored),
+    errorsOf(nodeKind, { ...storedNode, status: {} }, storedNode),
     [],
     'an update may leave an already invalid podCIDR unchanged',
   );
@@ -166,7 +166,7 @@ t.test("validation of the load balancer addresses in a Service's status", async 
       spec: { type, ports: [{ port: 80 }] },
       status: { loadBalancer: { ingress: addresses } },
     });
-    return errorsOf(serviceKind, serviceWithIngress(ingress), serviceWithIngress(old), 'status').map(shorten);
+    return errorsOf(serviceKind, serviceWithIngress(ingress), serviceWithIngress(old), 'status').map(trimExplanation);
   };
   const ingressPath = 'status.loadBalancer.ingress';
   t.strictSame(
@@ -209,18 +209,18 @@ const invalidIpMessage = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8
 const dnsExplanationPattern = /^(.*): a lowercase RFC 1123 (label|subdomain) .*$/;
 
 t.test('validation of the addresses and ports in Endpoints subsets', async (t) => {
-  const subsets = (...subsetList: object[]) =>
+  const subsetErrors = (...subsetList: object[]) =>
     errorsOf(endpointsKind, { subsets: subsetList }).map((text) => text.replace(dnsExplanationPattern, '$1'));
-  t.strictSame(subsets({ addresses: [{ ip: '127.64.0.1' }, { ip: 'fd00::1' }], ports: [{ port: 80 }] }), []);
-  t.strictSame(subsets({ ports: [{ port: 80 }] }), [
+  t.strictSame(subsetErrors({ addresses: [{ ip: '127.64.0.1' }, { ip: 'fd00::1' }], ports: [{ port: 80 }] }), []);
+  t.strictSame(subsetErrors({ ports: [{ port: 80 }] }), [
     'subsets[0]: Required value: must specify `addresses` or `notReadyAddresses`',
   ]);
-  t.strictSame(subsets({ addresses: [{ ip: '01.2.3.4' }], notReadyAddresses: [{ ip: '1:2' }] }), [
+  t.strictSame(subsetErrors({ addresses: [{ ip: '01.2.3.4' }], notReadyAddresses: [{ ip: '1:2' }] }), [
     `subsets[0].notReadyAddresses[0].ip: Invalid value: "1:2": ${invalidIpMessage}`,
     'subsets[0].notReadyAddresses[0].ip: Invalid value: "1:2": must be a valid IP address',
   ]);
   t.strictSame(
-    subsets({ addresses: ['0.0.0.0', '169.254.1.1', '224.0.0.1', 'FE80::1', '::'].map((ip) => ({ ip })) }),
+    subsetErrors({ addresses: ['0.0.0.0', '169.254.1.1', '224.0.0.1', 'FE80::1', '::'].map((ip) => ({ ip })) }),
     [
       'subsets[0].addresses[0].ip: Invalid value: "0.0.0.0": may not be unspecified (0.0.0.0)',
       'subsets[0].addresses[1].ip: Invalid value: "169.254.1.1": may not be in the link-local range (169.254.0.0/16, fe80::/10)',
@@ -229,7 +229,7 @@ t.test('validation of the addresses and ports in Endpoints subsets', async (t) =
       'subsets[0].addresses[4].ip: Invalid value: "::": may not be unspecified (::)',
     ],
   );
-  t.strictSame(subsets({ addresses: [{ ip: '10.0.0.1', hostname: 'A', nodeName: 'B' }] }), [
+  t.strictSame(subsetErrors({ addresses: [{ ip: '10.0.0.1', hostname: 'A', nodeName: 'B' }] }), [
     'subsets[0].addresses[0].hostname: Invalid value: "A"',
     'subsets[0].addresses[0].nodeName: Invalid value: "B"',
   ]);
@@ -237,7 +237,7 @@ t.test('validation of the addresses and ports in Endpoints subsets', async (t) =
     { port: 0, name: 'a' },
     { port: 80, protocol: 'ICMP' },
   ];
-  t.strictSame(subsets({ addresses: [{ ip: '10.0.0.1' }], ports }), [
+  t.strictSame(subsetErrors({ addresses: [{ ip: '10.0.0.1' }], ports }), [
     'subsets[0].ports[0].port: Invalid value: 0: must be between 1 and 65535, inclusive',
     'subsets[0].ports[1].name: Required value',
     'subsets[0].ports[1].protocol: Unsupported value: "ICMP": supported values: "SCTP", "TCP", "UDP"',
@@ -247,7 +247,7 @@ t.test('validation of the addresses and ports in Endpoints subsets', async (t) =
 t.test(
   'an EndpointSlice needs addresses of its type, unique port names, and an unchanged type',
   async (t) => {
-    const slice = (overrides: object, old?: object) =>
+    const sliceErrors = (overrides: object, old?: object) =>
       errorsOf(
         endpointSliceKind,
         { addressType: 'IPv4', endpoints: [], ...overrides },
@@ -255,41 +255,41 @@ t.test(
       ).map((text) => text.replace(dnsExplanationPattern, '$1'));
     const endpointsWith = (...addresses: string[]) => [{ addresses }];
     t.strictSame(
-      slice({ endpoints: endpointsWith('127.64.0.1'), ports: [{ name: '', port: 80 }, { name: 'b' }] }),
+      sliceErrors({ endpoints: endpointsWith('127.64.0.1'), ports: [{ name: '', port: 80 }, { name: 'b' }] }),
       [],
     );
-    t.strictSame(slice({ addressType: undefined }), ['addressType: Required value']);
-    t.strictSame(slice({ addressType: 'IPX' }), [
+    t.strictSame(sliceErrors({ addressType: undefined }), ['addressType: Required value']);
+    t.strictSame(sliceErrors({ addressType: 'IPX' }), [
       'addressType: Unsupported value: "IPX": supported values: "FQDN", "IPv4", "IPv6"',
     ]);
-    t.strictSame(slice({ endpoints: [{ addresses: [], nodeName: 'N', hostname: 'a.b' }] }), [
+    t.strictSame(sliceErrors({ endpoints: [{ addresses: [], nodeName: 'N', hostname: 'a.b' }] }), [
       'endpoints[0].addresses: Required value: must contain at least 1 address',
       'endpoints[0].nodeName: Invalid value: "N"',
       'endpoints[0].hostname: Invalid value: "a.b": must not contain dots',
     ]);
-    t.strictSame(slice({ endpoints: endpointsWith('fd00::1', '0.0.0.0') }), [
+    t.strictSame(sliceErrors({ endpoints: endpointsWith('fd00::1', '0.0.0.0') }), [
       'endpoints[0].addresses: Invalid value: "fd00::1": must be an IPv4 address',
       'endpoints[0].addresses[1]: Invalid value: "0.0.0.0": may not be unspecified (0.0.0.0)',
     ]);
-    t.strictSame(slice({ addressType: 'IPv6', endpoints: endpointsWith('fd00::1', '10.0.0.1') }), [
+    t.strictSame(sliceErrors({ addressType: 'IPv6', endpoints: endpointsWith('fd00::1', '10.0.0.1') }), [
       'endpoints[0].addresses: Invalid value: "10.0.0.1": must be an IPv6 address',
     ]);
-    t.strictSame(slice({ addressType: 'FQDN', endpoints: endpointsWith('a.example', 'A_') }), [
+    t.strictSame(sliceErrors({ addressType: 'FQDN', endpoints: endpointsWith('a.example', 'A_') }), [
       'endpoints[0].addresses[1]: Invalid value: "A_"',
     ]);
-    t.strictSame(slice({ endpoints: Array.from({ length: 1001 }, () => ({ addresses: [] })) }), [
+    t.strictSame(sliceErrors({ endpoints: Array.from({ length: 1001 }, () => ({ addresses: [] })) }), [
       'endpoints: Too many: 1001: must have at most 1000 items',
     ]);
-    t.strictSame(slice({ endpoints: endpointsWith(...Array.from({ length: 101 }, () => '10.0.0.1')) }), [
+    t.strictSame(sliceErrors({ endpoints: endpointsWith(...Array.from({ length: 101 }, () => '10.0.0.1')) }), [
       'endpoints[0].addresses: Too many: 101: must have at most 100 items',
     ]);
-    t.strictSame(slice({ ports: [{ port: 1 }, { port: 70000, protocol: 'x' }, { name: 'A' }] }), [
+    t.strictSame(sliceErrors({ ports: [{ port: 1 }, { port: 70000, protocol: 'x' }, { name: 'A' }] }), [
       'ports[1].name: Duplicate value: ""',
 
       'ports[1].protocol: Unsupported value: "x": supported values: "SCTP", "TCP", "UDP"',
       'ports[2].name: Invalid value: "A"',
     ]);
-    t.strictSame(slice({ addressType: 'IPv6' }, {}), [
+    t.strictSame(sliceErrors({ addressType: 'IPv6' }, {}), [
       'addressType: Invalid value: "IPv6": field is immutable',
     ]);
   },
@@ -297,19 +297,19 @@ t.test(
 
 t.test('role rules must name verbs and resources', async (t) => {
   const rule = { apiGroups: [''], resources: ['pods'], verbs: ['get'] };
-  const urls = { nonResourceURLs: ['/healthz'], verbs: ['get'] };
+  const urlRule = { nonResourceURLs: ['/healthz'], verbs: ['get'] };
   t.strictSame(errorsOf(roleKind, { rules: [rule] }), []);
-  t.strictSame(errorsOf(clusterRoleKind, { rules: [rule, urls] }), []);
+  t.strictSame(errorsOf(clusterRoleKind, { rules: [rule, urlRule] }), []);
   t.strictSame(errorsOf(roleKind, { rules: [rule, { verbs: [] }] }), [
     'rules[1].verbs: Required value: verbs must contain at least one value',
     'rules[1].apiGroups: Required value: resource rules must supply at least one api group',
     'rules[1].resources: Required value: resource rules must supply at least one resource',
   ]);
   const errorPrefix = 'rules[0].nonResourceURLs: Invalid value: ["/healthz"]';
-  t.strictSame(errorsOf(roleKind, { rules: [urls] }), [
+  t.strictSame(errorsOf(roleKind, { rules: [urlRule] }), [
     `${errorPrefix}: namespaced rules cannot apply to non-resource URLs`,
   ]);
-  t.strictSame(errorsOf(clusterRoleKind, { rules: [{ ...rule, ...urls }] }), [
+  t.strictSame(errorsOf(clusterRoleKind, { rules: [{ ...rule, ...urlRule }] }), [
     `${errorPrefix}: rules cannot apply to both regular resources and non-resource URLs`,
   ]);
   t.strictSame(errorsOf(clusterRoleKind, { aggregationRule: {} }), [
@@ -320,7 +320,7 @@ t.test('role rules must name verbs and resources', async (t) => {
 t.test('a RoleBinding needs valid subjects and a valid roleRef, and cannot change its roleRef', async (t) => {
   const roleRef = { kind: 'ClusterRole', name: 'r' };
   const bindingErrors = (kind: KindInfo, subjects: object[], overrides: object = {}) =>
-    errorsOf(kind, { roleRef, subjects, ...overrides }).map(shorten);
+    errorsOf(kind, { roleRef, subjects, ...overrides }).map(trimExplanation);
   const serviceAccount = { kind: 'ServiceAccount', name: 's' };
   t.strictSame(
     bindingErrors(roleBindingKind, [serviceAccount, { kind: 'User', name: 'any@one' }, { kind: 'Group', name: 'g' }]),
@@ -361,12 +361,12 @@ t.test("validation of a Service's ports, type, external name and cluster IPs", a
     'spec.ports[1].name: Required value',
     'spec.ports[2].name: Duplicate value: "a"',
   ]);
-  const twice = [
+  const portsWithDuplicate = [
     { name: 'a', port: 1 },
     { name: 'b', port: 1, protocol: 'UDP' },
     { name: 'c', port: 1 },
   ];
-  t.strictSame(serviceErrors({ ports: twice }), [
+  t.strictSame(serviceErrors({ ports: portsWithDuplicate }), [
     'spec.ports[2]: Duplicate value: {"Name":"","Protocol":"TCP","AppProtocol":null,"Port":1,"TargetPort":0,"NodePort":0}',
   ]);
   t.strictSame(serviceErrors({ ports: [{}, { name: 'B', port: 70000, targetPort: '-', protocol: 'x' }] }), [
@@ -403,7 +403,7 @@ t.test('ConfigMaps and Secrets need valid keys and at most 1 MiB of data', async
   t.strictSame(errorsOf(configMapKind, { data: { 'a.b-C_1': 'x' }, binaryData: { b: 'eA==' } }), []);
   t.strictSame(
     errorsOf(configMapKind, { data: { 'a b': '', '..': '', '..a': '', c: '' }, binaryData: { c: '' } }).map(
-      shorten,
+      trimExplanation,
     ),
     [
       'data[a b]: Invalid value: "a b": a valid config key',

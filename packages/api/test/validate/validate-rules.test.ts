@@ -9,7 +9,7 @@ const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name
 const jobPodTemplate = { spec: { containers: [{ name: 'c', image: 'i' }], restartPolicy: 'Never' } };
 const selector = { matchLabels: { a: 'b' } };
 const scaleTarget = { apiVersion: 'apps/v1', kind: 'Deployment', name: 'd' };
-const storage = { resources: { requests: { storage: '1Gi' } } };
+const storageRequest = { resources: { requests: { storage: '1Gi' } } };
 const rules = [{ apiGroups: [''], apiVersions: ['v1'], resources: ['pods'], operations: ['CREATE'] }];
 const webhook = {
   name: 'a.b.c',
@@ -18,17 +18,17 @@ const webhook = {
   admissionReviewVersions: ['v1'],
   rules,
 };
-const version = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } };
+const crdVersion = { name: 'v1', served: true, storage: true, schema: { openAPIV3Schema: { type: 'object' } } };
 const crdSpec = {
   group: 'e.com',
   scope: 'Cluster',
   names: { plural: 'xs', kind: 'X' },
-  versions: [version],
+  versions: [crdVersion],
 };
 const encodedCsr = Buffer.from(
   '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n',
 ).toString('base64');
-const volume = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
+const volumeSpec = { capacity: { storage: '1Gi' }, accessModes: ['ReadWriteOnce'], hostPath: { path: '/d' } };
 const ingressSpecWith = (pathOverrides: object) => ({
   rules: [
     {
@@ -63,7 +63,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
           },
         },
         volumeClaimTemplates: [
-          { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], ...storage } },
+          { metadata: { name: 'data' }, spec: { accessModes: ['ReadWriteOnce'], ...storageRequest } },
         ],
       },
     },
@@ -265,10 +265,10 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
       'spec.minAvailable: Invalid value: -1: must be greater than or equal to 0',
     ],
   ],
-  ['pv', { spec: volume }, []],
+  ['pv', { spec: volumeSpec }, []],
   [
     'pv',
-    { spec: { ...volume, nfs: { server: 's', path: '/' } } },
+    { spec: { ...volumeSpec, nfs: { server: 's', path: '/' } } },
     ['spec.nfs: Forbidden: may not specify more than 1 volume type'],
   ],
   [
@@ -284,10 +284,10 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
   ],
   [
     'pv',
-    { spec: { ...volume, hostPath: undefined, local: { path: '/d' } } },
+    { spec: { ...volumeSpec, hostPath: undefined, local: { path: '/d' } } },
     ['spec.nodeAffinity: Required value: Local volume requires node affinity'],
   ],
-  ['pvc', { spec: { accessModes: ['ReadWriteOnce'], ...storage } }, []],
+  ['pvc', { spec: { accessModes: ['ReadWriteOnce'], ...storageRequest } }, []],
   [
     'pvc',
     { spec: {} },
@@ -427,7 +427,7 @@ const cases: readonly (readonly [kind: string, body: Record<string, unknown>, wr
     'crd',
     {
       metadata: { name: 'y' },
-      spec: { ...crdSpec, versions: [{ ...version, storage: false, schema: undefined }] },
+      spec: { ...crdSpec, versions: [{ ...crdVersion, storage: false, schema: undefined }] },
     },
     [
       'metadata.name: Invalid value: "y": must be spec.names.plural+"."+spec.group',

@@ -6,12 +6,12 @@ import { podWith } from '../support.js';
 import { type Row, type Table, testTables } from '../table-support.js';
 
 const namedObject = (fields: object) => ({ metadata: { name: 'x' }, ...fields });
-const withSpec = (baseSpec: object) => (fields: object) => namedObject({ spec: { ...baseSpec, ...fields } });
+const createSpecBuilder = (baseSpec: object) => (fields: object) => namedObject({ spec: { ...baseSpec, ...fields } });
 const containerPath = 'spec.containers[0]';
-const variable = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
-const envVarFromField = (fieldPath: string) => variable({ fieldRef: { fieldPath } });
+const envVarFrom = (valueFrom: object) => ({ env: [{ name: 'E', valueFrom }] });
+const envVarFromField = (fieldPath: string) => envVarFrom({ fieldRef: { fieldPath } });
 const withMount = (overrides: object) => ({ volumeMounts: [{ name: 'v', mountPath: '/m', ...overrides }] });
-const sleep = (seconds: number) => ({ lifecycle: { preStop: { sleep: { seconds } } } });
+const preStopSleep = (seconds: number) => ({ lifecycle: { preStop: { sleep: { seconds } } } });
 
 const containerRows: readonly Row[] = [
   [envVarFromField('status.podIPs')],
@@ -21,17 +21,17 @@ const containerRows: readonly Row[] = [
     envVarFromField('spec.x'),
     `${containerPath}.env[0].valueFrom.fieldRef.fieldPath: Invalid value: "spec.x": error converting`,
   ],
-  [variable({ resourceFieldRef: { resource: 'limits.hugepages-2Mi' } })],
+  [envVarFrom({ resourceFieldRef: { resource: 'limits.hugepages-2Mi' } })],
   [
-    variable({ resourceFieldRef: { resource: 'cpu' } }),
+    envVarFrom({ resourceFieldRef: { resource: 'cpu' } }),
     `${containerPath}.env[0].valueFrom.resourceFieldRef.resource: Unsup`,
   ],
   [
-    variable({ resourceFieldRef: {} }),
+    envVarFrom({ resourceFieldRef: {} }),
     `${containerPath}.env[0].valueFrom.resourceFieldRef.resource: Required value`,
   ],
   [
-    variable({ secretKeyRef: { name: 'A', key: 'k' } }),
+    envVarFrom({ secretKeyRef: { name: 'A', key: 'k' } }),
     `${containerPath}.env[0].valueFrom.secretKeyRef.name: Invalid value`,
   ],
   [
@@ -44,9 +44,9 @@ const containerRows: readonly Row[] = [
     `${containerPath}.volumeMounts.subPath: Invalid value: "../file": must not contain '..'`,
   ],
   [withMount({ recursiveReadOnly: 'Yes' }), `${containerPath}.volumeMounts.recursiveReadOnly: Unsupported value`],
-  [sleep(30)],
+  [preStopSleep(30)],
   [
-    sleep(31),
+    preStopSleep(31),
     `${containerPath}.lifecycle.preStop.sleep: Invalid value: 31: must be non-negative and less than`,
   ],
   [{ resizePolicy: [{ resourceName: 'cpu' }] }, `${containerPath}.resizePolicy: Required value`],
@@ -57,7 +57,7 @@ const containerRows: readonly Row[] = [
 ];
 
 const podSpec = { containers: [{ name: 'c', image: 'i' }] };
-const workload = (fields: { metadata?: object; spec?: object }) =>
+const buildWorkload = (fields: { metadata?: object; spec?: object }) =>
   namedObject({
     spec: {
       selector: { matchLabels: { a: 'b' } },
@@ -68,7 +68,7 @@ const badAnnotationRow: Row = [
   { metadata: { annotations: { 'a b': '' } } },
   'spec.template.annotations: Invalid value',
 ];
-const templates: readonly Row[] = [
+const templateRows: readonly Row[] = [
   badAnnotationRow,
   [{ spec: { terminationGracePeriodSeconds: -1 } }],
   [{ spec: { hostNetwork: true, containers: [{ name: 'c', image: 'i', ports: [{ containerPort: 80 }] }] } }],
@@ -123,13 +123,13 @@ const tables: readonly Table[] = [
       spec: { defaultBackend: { service: { name: 's', port: { number: 80 } } }, ...fields },
     }),
   ],
-  ['deployments', templates, workload],
-  ['daemonsets', templates, workload],
-  ['statefulsets', [badAnnotationRow], workload],
+  ['deployments', templateRows, buildWorkload],
+  ['daemonsets', templateRows, buildWorkload],
+  ['statefulsets', [badAnnotationRow], buildWorkload],
   [
     'statefulsets',
     [[{ revisionHistoryLimit: -1 }]],
-    withSpec({
+    createSpecBuilder({
       selector: { matchLabels: { a: 'b' } },
       template: { metadata: { labels: { a: 'b' } }, spec: podSpec },
     }),
@@ -156,7 +156,7 @@ const tables: readonly Table[] = [
       [{ ports: [{ port: 80, appProtocol: 'a b' }] }, 'spec.ports[0].appProtocol: Invalid value'],
       [{ type: 'LoadBalancer', loadBalancerClass: 'a b' }, 'spec.loadBalancerClass: Invalid value'],
     ],
-    withSpec({ ports: [{ port: 80 }] }),
+    createSpecBuilder({ ports: [{ port: 80 }] }),
   ],
   [
     'jobs',
@@ -173,17 +173,17 @@ const tables: readonly Table[] = [
         'spec.template.metadata.labels: Invalid value',
       ],
     ],
-    withSpec(jobSpec),
+    createSpecBuilder(jobSpec),
   ],
   [
     'poddisruptionbudgets',
     [[{ minAvailable: '150%' }, 'spec.minAvailable: Invalid value: "150%": must not be']],
-    withSpec({}),
+    createSpecBuilder({}),
   ],
   [
     'persistentvolumeclaims',
     [[{ dataSource: { kind: 'PersistentVolumeClaim' } }, 'spec.dataSource.name: Required value']],
-    withSpec(pvcSpec),
+    createSpecBuilder(pvcSpec),
   ],
   [
     'storageclasses',
@@ -193,8 +193,8 @@ const tables: readonly Table[] = [
     ],
     namedObject,
   ],
-  ['csidrivers', [[{ tokenRequests: [{ audience: '' }] }]], withSpec({})],
-  ['ingressclasses', [[{}, 'spec.controller: Required value']], withSpec({})],
+  ['csidrivers', [[{ tokenRequests: [{ audience: '' }] }]], createSpecBuilder({})],
+  ['ingressclasses', [[{}, 'spec.controller: Required value']], createSpecBuilder({})],
   [
     'limitranges',
     [
@@ -215,7 +215,7 @@ const tables: readonly Table[] = [
   [
     'validatingadmissionpolicybindings',
     [[{ paramRef: { name: 'p' } }, 'spec.paramRef.parameterNotFoundAction: Required value']],
-    withSpec({ policyName: 'p', validationActions: ['Deny'] }),
+    createSpecBuilder({ policyName: 'p', validationActions: ['Deny'] }),
   ],
   [
     'flowschemas',
@@ -225,7 +225,7 @@ const tables: readonly Table[] = [
       [flowSchemaRules({ clusterScope: false }), 'spec.rules[0].resourceRules[0].namespaces: Required value'],
       [{ matchingPrecedence: 1 }, 'spec.matchingPrecedence: Invalid value: 1'],
     ],
-    withSpec({ priorityLevelConfiguration: { name: 'p' } }),
+    createSpecBuilder({ priorityLevelConfiguration: { name: 'p' } }),
   ],
 ];
 

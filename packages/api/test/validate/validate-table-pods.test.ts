@@ -15,13 +15,13 @@ const withNodeAffinity = (...matchExpressions: object[]) => ({
 const nodeTermPath = `spec.affinity.nodeAffinity.${requiredField}.nodeSelectorTerms[0]`;
 const withPodAffinity = (term: object) => ({ affinity: { podAffinity: { [requiredField]: [term] } } });
 const podAffinityPath = `spec.affinity.podAffinity.${requiredField}[0]`;
-const spread = (overrides: object) => ({
+const withSpreadConstraint = (overrides: object) => ({
   topologySpreadConstraints: [
     { maxSkew: 1, topologyKey: 'zone', whenUnsatisfiable: 'DoNotSchedule', ...overrides },
   ],
 });
 const spreadPath = 'spec.topologySpreadConstraints[0]';
-const volume = (source: object) => ({ serviceAccountName: 'a', volumes: [{ name: 'v', ...source }] });
+const withVolumeSource = (source: object) => ({ serviceAccountName: 'a', volumes: [{ name: 'v', ...source }] });
 const volumePath = 'spec.volumes[0]';
 
 const podSpecRows: readonly Row[] = [
@@ -101,24 +101,24 @@ const podSpecRows: readonly Row[] = [
     },
     `spec.affinity.podAntiAffinity.${preferredField}[0].weight: Invalid value: 0: must be in the range 1-100`,
   ],
-  [spread({ labelSelector: {} })],
-  [spread({ maxSkew: 0 }), `${spreadPath}.maxSkew: Invalid value: 0: must be greater than zero`],
-  [spread({ topologyKey: '' }), `${spreadPath}.topologyKey: Required value: can not be empty`],
+  [withSpreadConstraint({ labelSelector: {} })],
+  [withSpreadConstraint({ maxSkew: 0 }), `${spreadPath}.maxSkew: Invalid value: 0: must be greater than zero`],
+  [withSpreadConstraint({ topologyKey: '' }), `${spreadPath}.topologyKey: Required value: can not be empty`],
   [
-    spread({ whenUnsatisfiable: 'Never' }),
+    withSpreadConstraint({ whenUnsatisfiable: 'Never' }),
     `${spreadPath}.whenUnsatisfiable: Unsupported value: "Never": supported values: "DoNotSchedule", "ScheduleAnyway"`,
   ],
-  [spread({ minDomains: 0 }), `${spreadPath}.minDomains: Invalid value: 0: must be greater than zero`],
+  [withSpreadConstraint({ minDomains: 0 }), `${spreadPath}.minDomains: Invalid value: 0: must be greater than zero`],
   [
-    spread({ minDomains: 2, whenUnsatisfiable: 'ScheduleAnyway' }),
+    withSpreadConstraint({ minDomains: 2, whenUnsatisfiable: 'ScheduleAnyway' }),
     `${spreadPath}.minDomains: Invalid value: 2: can only use minDomains if whenUnsatisfiable=DoNotSchedule, not ScheduleAnyway`,
   ],
   [
-    spread({ nodeTaintsPolicy: 'No' }),
+    withSpreadConstraint({ nodeTaintsPolicy: 'No' }),
     `${spreadPath}.nodeTaintsPolicy: Unsupported value: "No": supported values: "Honor", "Ignore"`,
   ],
   [
-    spread({ matchLabelKeys: ['a'] }),
+    withSpreadConstraint({ matchLabelKeys: ['a'] }),
     `${spreadPath}.matchLabelKeys: Forbidden: must not be specified when labelSelector is not set`,
   ],
   [
@@ -220,33 +220,33 @@ const podSpecRows: readonly Row[] = [
     'spec.ephemeralContainers: Forbidden: cannot be set on create',
   ],
   [
-    volume({ emptyDir: { sizeLimit: '-1' } }),
+    withVolumeSource({ emptyDir: { sizeLimit: '-1' } }),
     `${volumePath}.emptyDir.sizeLimit: Forbidden: SizeLimit field must be a valid resource quantity`,
   ],
-  [volume({ hostPath: {} }), `${volumePath}.hostPath.path: Required value`],
+  [withVolumeSource({ hostPath: {} }), `${volumePath}.hostPath.path: Required value`],
   [
-    volume({ hostPath: { path: '/a/../b' } }),
+    withVolumeSource({ hostPath: { path: '/a/../b' } }),
     `${volumePath}.hostPath.path: Invalid value: "/a/../b": must not contain '..'`,
   ],
   [
-    volume({ hostPath: { path: '/a', type: 'Pipe' } }),
+    withVolumeSource({ hostPath: { path: '/a', type: 'Pipe' } }),
     `${volumePath}.hostPath.type: Unsupported value: "Pipe": supported values: "", "BlockDevice", "CharDevice", "Directory", "DirectoryOrCreate", "File", "FileOrCreate", "Socket"`,
   ],
   [
-    volume({ nfs: { server: 's', path: 'x' } }),
+    withVolumeSource({ nfs: { server: 's', path: 'x' } }),
     `${volumePath}.nfs.path: Invalid value: "x": must be an absolute path`,
   ],
-  [volume({ nfs: { path: '/x' } }), `${volumePath}.nfs.server: Required value`],
-  [volume({ persistentVolumeClaim: {} }), `${volumePath}.persistentVolumeClaim.claimName: Required value`],
+  [withVolumeSource({ nfs: { path: '/x' } }), `${volumePath}.nfs.server: Required value`],
+  [withVolumeSource({ persistentVolumeClaim: {} }), `${volumePath}.persistentVolumeClaim.claimName: Required value`],
   [
-    volume({ csi: {} }),
+    withVolumeSource({ csi: {} }),
     `${volumePath}.csi.driver: Required value`,
     `${volumePath}.csi.driver: Invalid value`,
   ],
-  [volume({ gitRepo: {} }), `${volumePath}.gitRepo.repository: Required value`],
-  [volume({ ephemeral: {} }), `${volumePath}.ephemeral.volumeClaimTemplate: Required value`],
+  [withVolumeSource({ gitRepo: {} }), `${volumePath}.gitRepo.repository: Required value`],
+  [withVolumeSource({ ephemeral: {} }), `${volumePath}.ephemeral.volumeClaimTemplate: Required value`],
   [
-    volume({
+    withVolumeSource({
       ephemeral: {
         volumeClaimTemplate: {
           spec: {
@@ -259,47 +259,47 @@ const podSpecRows: readonly Row[] = [
     }),
     `${volumePath}.ephemeral.volumeClaimTemplate.spec.selector.matchExpressions[0].operator: Invalid value: "Near": not a valid selector operator`,
   ],
-  [volume({ iscsi: { lun: 1, targetPortal: 'p' } }), `${volumePath}.iscsi.iqn: Required value`],
-  [volume({ secret: {} }), `${volumePath}.secret.secretName: Required value`],
+  [withVolumeSource({ iscsi: { lun: 1, targetPortal: 'p' } }), `${volumePath}.iscsi.iqn: Required value`],
+  [withVolumeSource({ secret: {} }), `${volumePath}.secret.secretName: Required value`],
   [
-    volume({ secret: { secretName: 's', defaultMode: 512 } }),
+    withVolumeSource({ secret: { secretName: 's', defaultMode: 512 } }),
     `${volumePath}.secret.defaultMode: Invalid value: 512: ${modeRangeText}`,
   ],
   [
-    volume({ secret: { secretName: 's', items: [{ key: 'k', path: '/p' }] } }),
+    withVolumeSource({ secret: { secretName: 's', items: [{ key: 'k', path: '/p' }] } }),
     `${volumePath}.secret.items[0].path: Invalid value: "/p": must be a relative path`,
   ],
   [
-    volume({ configMap: { name: 'c', items: [{ key: 'k', path: 'a/../b', mode: -1 }] } }),
+    withVolumeSource({ configMap: { name: 'c', items: [{ key: 'k', path: 'a/../b', mode: -1 }] } }),
     `${volumePath}.configMap.items[0].path: Invalid value: "a/../b": must not contain '..'`,
     `${volumePath}.configMap.items[0].mode: Invalid value: -1: ${modeRangeText}`,
   ],
   [
-    volume({ configMap: { name: 'c', items: [{ key: 'k', path: '..b' }] } }),
+    withVolumeSource({ configMap: { name: 'c', items: [{ key: 'k', path: '..b' }] } }),
     `${volumePath}.configMap.items[0].path: Invalid value: "..b": must not start with '..'`,
   ],
   [
-    volume({ configMap: { name: 'c', items: [{ path: 'p' }] } }),
+    withVolumeSource({ configMap: { name: 'c', items: [{ path: 'p' }] } }),
     `${volumePath}.configMap.items[0].key: Required value`,
   ],
   [
-    volume({ downwardAPI: { items: [{ path: 'p' }] } }),
+    withVolumeSource({ downwardAPI: { items: [{ path: 'p' }] } }),
     `${volumePath}.downwardAPI: Required value: one of fieldRef and resourceFieldRef is required`,
   ],
   [
-    volume({ projected: { sources: [{ secret: { name: 's' }, configMap: { name: 'c' } }] } }),
+    withVolumeSource({ projected: { sources: [{ secret: { name: 's' }, configMap: { name: 'c' } }] } }),
     `${volumePath}.projected.sources[0]: Forbidden: may not specify more than 1 volume type`,
   ],
   [
-    volume({ projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 5 } }] } }),
+    withVolumeSource({ projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 5 } }] } }),
     `${volumePath}.projected.sources[0].serviceAccountToken.expirationSeconds: Invalid value: 5: may not specify a duration less than 10 minutes`,
   ],
   [
-    volume({ projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 2 ** 33 } }] } }),
+    withVolumeSource({ projected: { sources: [{ serviceAccountToken: { path: 't', expirationSeconds: 2 ** 33 } }] } }),
     `${volumePath}.projected.sources[0].serviceAccountToken.expirationSeconds: Invalid value: 8589934592: may not specify a duration larger than 2^32 seconds`,
   ],
   [
-    volume({ emptyDir: {}, secret: { secretName: 's' } }),
+    withVolumeSource({ emptyDir: {}, secret: { secretName: 's' } }),
     `${volumePath}.secret: Forbidden: may not specify more than 1 volume type`,
   ],
 ];
@@ -405,7 +405,7 @@ const containerRows: readonly Row[] = [
   ],
   [{ ports: [{ containerPort: 80, hostIP: 'x' }] }],
 ];
-const withVolume = (spec: object, containerFields: object) =>
+const podWithEmptyDir = (spec: object, containerFields: object) =>
   podWith({ volumes: [{ name: 'v', emptyDir: {} }], ...spec }, containerFields);
 const mountRows: readonly Row[] = [
   [
@@ -435,7 +435,7 @@ testTables(
   [
     ['pods', podSpecRows, (fields) => podWith(fields)],
     ['pods', containerRows, (fields) => podWith({}, fields)],
-    ['pods', mountRows, (fields) => withVolume({}, fields)],
+    ['pods', mountRows, (fields) => podWithEmptyDir({}, fields)],
   ],
   90,
 );

@@ -5,7 +5,7 @@ import { findResourceByName } from '../../src/index.js';
 import { validationErrors, podWith } from '../support.js';
 
 const requiredField = 'requiredDuringSchedulingIgnoredDuringExecution';
-const terms = `spec.affinity.nodeAffinity.${requiredField}.nodeSelectorTerms`;
+const termsPath = `spec.affinity.nodeAffinity.${requiredField}.nodeSelectorTerms`;
 const keyExists = (key: string) => ({ key, operator: 'Exists' });
 const withNodeAffinity = (...requirementsByTerm: object[][]) => ({
   affinity: {
@@ -20,7 +20,7 @@ const immutableError = 'spec: Forbidden: pod updates may not change fields other
 const podAffinitySpec = { affinity: { podAffinity: { [requiredField]: [{ topologyKey: 'zone' }] } } };
 
 const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [{ name: 'c', image: 'i' }] } };
-const workload = (status: object) => ({
+const workloadWithStatus = (status: object) => ({
   metadata: { name: 'w' },
   spec: { selector: { matchLabels: { a: 'b' } }, template },
   status,
@@ -72,14 +72,14 @@ const rows: readonly Row[] = [
     'pods',
     gatedPod(withNodeAffinity([keyExists('a')])),
     gatedPod(withNodeAffinity([keyExists('b')])),
-    `${terms}[0]: Invalid`,
+    `${termsPath}[0]: Invalid`,
   ],
   [
     'a node affinity may not get another term, which would allow more nodes',
     'pods',
     gatedPod(withNodeAffinity([keyExists('a')])),
     gatedPod(withNodeAffinity([keyExists('a')], [keyExists('b')])),
-    `${terms}: Invalid`,
+    `${termsPath}: Invalid`,
   ],
   ['a gated pod may not get a pod affinity', 'pods', gatedPod(), gatedPod(podAffinitySpec), immutableError],
   ['a stored invalid finalizer may stay', 'cm', configMapWith(['mine']), configMapWith(['mine'], { a: '' })],
@@ -106,28 +106,28 @@ const rows: readonly Row[] = [
   [
     'consistent counts',
     'deploy',
-    workload({}),
-    workload({ replicas: 2, readyReplicas: 2, availableReplicas: 1 }),
+    workloadWithStatus({}),
+    workloadWithStatus({ replicas: 2, readyReplicas: 2, availableReplicas: 1 }),
   ],
   [
     'more ready pods than pods',
     'deploy',
-    workload({}),
-    workload({ replicas: 1, readyReplicas: 2 }),
+    workloadWithStatus({}),
+    workloadWithStatus({ replicas: 1, readyReplicas: 2 }),
     'status.readyReplicas: Invalid value: 2: cannot be greater than status.replicas',
   ],
   [
     'more available pods than ready ones',
     'rs',
-    workload({}),
-    workload({ replicas: 1, availableReplicas: 1 }),
+    workloadWithStatus({}),
+    workloadWithStatus({ replicas: 1, availableReplicas: 1 }),
     'status.availableReplicas: Invalid value: 1: cannot be greater than readyReplicas',
   ],
   [
     'more current pods than pods',
     'sts',
-    workload({}),
-    workload({ currentReplicas: 1 }),
+    workloadWithStatus({}),
+    workloadWithStatus({ currentReplicas: 1 }),
     'status.currentReplicas: Invalid value: 1: cannot be greater than status.replicas',
   ],
   [

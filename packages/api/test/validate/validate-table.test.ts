@@ -195,7 +195,7 @@ const hpaSpec = (overrides: object) => ({
 });
 const withCpuTarget = (target: object) =>
   hpaSpec({ metrics: [{ type: 'Resource', resource: { name: 'cpu', target } }] });
-const scaleUp = (rules: object) => hpaSpec({ behavior: { scaleUp: rules } });
+const withScaleUp = (rules: object) => hpaSpec({ behavior: { scaleUp: rules } });
 const metricPath = 'spec.metrics[0]';
 const hpaRows: readonly Row[] = [
   [withCpuTarget({ type: 'Utilization', averageUtilization: 50 })],
@@ -224,23 +224,23 @@ const hpaRows: readonly Row[] = [
     `${metricPath}.external.target.averageValue: Required value: must set either a target value for metric or a per-pod target`,
   ],
   [
-    scaleUp({ policies: [] }),
+    withScaleUp({ policies: [] }),
     'spec.behavior.scaleUp.policies: Required value: must specify at least one Policy',
   ],
   [
-    scaleUp({ stabilizationWindowSeconds: -1 }),
+    withScaleUp({ stabilizationWindowSeconds: -1 }),
     'spec.behavior.scaleUp.stabilizationWindowSeconds: Invalid value: -1: must be greater than or equal to zero',
   ],
   [
-    scaleUp({ stabilizationWindowSeconds: 3601 }),
+    withScaleUp({ stabilizationWindowSeconds: 3601 }),
     'spec.behavior.scaleUp.stabilizationWindowSeconds: Invalid value: 3601: must be less than or equal to 3600',
   ],
   [
-    scaleUp({ policies: [{ type: 'Pods', value: 0, periodSeconds: 1 }] }),
+    withScaleUp({ policies: [{ type: 'Pods', value: 0, periodSeconds: 1 }] }),
     'spec.behavior.scaleUp.policies[0].value: Invalid value: 0: must be greater than zero',
   ],
   [
-    scaleUp({ policies: [{ type: 'Pods', value: 1, periodSeconds: 1801 }] }),
+    withScaleUp({ policies: [{ type: 'Pods', value: 1, periodSeconds: 1801 }] }),
     'spec.behavior.scaleUp.policies[0].periodSeconds: Invalid value: 1801: must be less than or equal to 1800',
   ],
 ];
@@ -318,7 +318,7 @@ const pvSpec = (overrides: object) => ({
   hostPath: { path: '/d' },
   ...overrides,
 });
-const volumes: readonly Row[] = [
+const pvRows: readonly Row[] = [
   [pvSpec({})],
   [
     pvSpec({ accessModes: ['ReadWriteOncePod', 'ReadOnlyMany'] }),
@@ -389,17 +389,17 @@ const limitRangeRows: readonly Row[] = [
   [{ limits: [{ type: 'Pod' }, { type: 'Pod' }] }, 'spec.limits[1].type: Duplicate value: "Pod"'],
 ];
 
-const spec = (fields: object) => ({ metadata: { name: 'x' }, spec: fields });
+const objectWithSpec = (fields: object) => ({ metadata: { name: 'x' }, spec: fields });
 const tables: readonly Table[] = [
-  ['services', serviceRows, spec],
-  ['jobs', jobRows, spec],
-  ['hpa', hpaRows, spec],
-  ['ingresses', ingressRows, spec],
-  ['netpol', networkPolicyRows, spec],
-  ['pvc', pvcRows, spec],
-  ['pv', volumes, spec],
-  ['quota', quotaRows, spec],
-  ['limits', limitRangeRows, spec],
+  ['services', serviceRows, objectWithSpec],
+  ['jobs', jobRows, objectWithSpec],
+  ['hpa', hpaRows, objectWithSpec],
+  ['ingresses', ingressRows, objectWithSpec],
+  ['netpol', networkPolicyRows, objectWithSpec],
+  ['pvc', pvcRows, objectWithSpec],
+  ['pv', pvRows, objectWithSpec],
+  ['quota', quotaRows, objectWithSpec],
+  ['limits', limitRangeRows, objectWithSpec],
 ];
 
 // The last argument is the minimum number of rows that the tables must contain.

@@ -9,7 +9,7 @@ import {
   isIP,
   parseCidr,
   parseIp,
-  standardCidr,
+  canonicalCidr,
   standardIp,
 } from '../../src/index.js';
 
@@ -65,5 +65,5 @@ t.test('legacy IP address formats are converted to the standard form', async (t)
     'fd00::1',
     'a b',
   ]);
-  t.strictSame(['010.0.0.0/08', '::ffff:10.0.0.0/104'].map(standardCidr), ['10.0.0.0/8', '10.0.0.0/8']);
+  t.strictSame(['010.0.0.0/08', '::ffff:10.0.0.0/104'].map(canonicalCidr), ['10.0.0.0/8', '10.0.0.0/8']);
 });

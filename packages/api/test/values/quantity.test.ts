@@ -84,7 +84,7 @@ t.test('quantityValue converts a quantity to a number, and an absent quantity to
 });
 
 t.test('resources are rounded up to thousandths, unless that would change a stored template', async (t) => {
-  const workload = (kind: KindInfo, cpu: string, metadata = {}) =>
+  const makeWorkload = (kind: KindInfo, cpu: string, metadata = {}) =>
     decodeWithDefaults(kind, {
       metadata,
       spec: { template: podWith({}, { resources: { limits: { cpu } } }) },
@@ -93,10 +93,10 @@ t.test('resources are rounded up to thousandths, unless that would change a stor
     roundResources(kind, object, oldObject);
     return /"cpu":"(.*?)"/.exec(JSON.stringify(object))?.[1];
   };
-  const stored = workload(deploymentKind, '100u');
-  t.equal(roundedCpuLimit(deploymentKind, workload(deploymentKind, '1e-4')), '1e-3');
-  t.equal(roundedCpuLimit(deploymentKind, workload(deploymentKind, '1.0001'), stored), '1001m');
-  t.equal(roundedCpuLimit(deploymentKind, workload(deploymentKind, '0.0001'), stored), '100u');
+  const storedDeployment = makeWorkload(deploymentKind, '100u');
+  t.equal(roundedCpuLimit(deploymentKind, makeWorkload(deploymentKind, '1e-4')), '1e-3');
+  t.equal(roundedCpuLimit(deploymentKind, makeWorkload(deploymentKind, '1.0001'), storedDeployment), '1001m');
+  t.equal(roundedCpuLimit(deploymentKind, makeWorkload(deploymentKind, '0.0001'), storedDeployment), '100u');
   const ownedMetadata = { ownerReferences: [{ kind: 'Deployment' }] };
-  t.equal(roundedCpuLimit(replicaSetKind, workload(replicaSetKind, '100u', ownedMetadata)), '100u');
+  t.equal(roundedCpuLimit(replicaSetKind, makeWorkload(replicaSetKind, '100u', ownedMetadata)), '100u');
 });

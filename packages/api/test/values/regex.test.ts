@@ -42,14 +42,14 @@ t.test('a pattern whose repetitions expand too far is refused before it is compi
 });
 
 t.test('a trailing backslash does not slow down rejecting an unterminated character class', async (t) => {
-  const unterminated = '[[:a'.repeat(12_000);
+  const unterminatedClass = '[[:a'.repeat(12_000);
   const measureCompileTime = (pattern: string) => {
     const cpuBefore = process.cpuUsage();
     t.throws(() => compilePattern(pattern), { name: 'SyntaxError' });
     return process.cpuUsage(cpuBefore).user;
   };
-  const [usual, withBackslash] = [measureCompileTime(unterminated), measureCompileTime(`${unterminated}\\`)];
-  t.ok(withBackslash < 3 * usual, `${withBackslash} µs, and ${usual} µs without it`);
+  const [timeWithoutBackslash, timeWithBackslash] = [measureCompileTime(unterminatedClass), measureCompileTime(`${unterminatedClass}\\`)];
+  t.ok(timeWithBackslash < 3 * timeWithoutBackslash, `${timeWithBackslash} µs, and ${timeWithoutBackslash} µs without it`);
 });
 
 t.test('the cache of compiled patterns is limited by size', async (t) => {

@@ -12,7 +12,7 @@ import {
 } from '../../src/index.js';
 import { apiErrorOf } from '../support.js';
 
-const selects = (selector: string, labels: Record<string, string>) =>
+const selectorMatches = (selector: string, labels: Record<string, string>) =>
   matchesAll(parseLabelSelector(selector), labels);
 
 t.test('an object matches a label selector if it matches all requirements', async (t) => {
@@ -47,11 +47,11 @@ t.test('an object matches a label selector if it matches all requirements', asyn
     ['in in (notin)', { in: 'notin' }, true],
   ];
   for (const [selector, labels, expected] of rows)
-    t.equal(selects(selector, labels), expected, `${selector} of ${JSON.stringify(labels)}`);
+    t.equal(selectorMatches(selector, labels), expected, `${selector} of ${JSON.stringify(labels)}`);
 });
 
 t.test('Gt and Lt compare integers only', async (t) => {
-  for (const value of ['', 'x', '0x10', '1.5', '1e3']) t.equal(selects('a<9999', { a: value }), false, value);
+  for (const value of ['', 'x', '0x10', '1.5', '1e3']) t.equal(selectorMatches('a<9999', { a: value }), false, value);
 });
 
 t.test("invalid label selectors are refused with Kubernetes' error messages", async (t) => {

@@ -8,11 +8,11 @@ import {
 } from '../api-fault.js';
 import { ArgumentError, canonicalName, toKebabCase } from '../arguments.js';
 import type { FaultType } from '../fault-type.js';
-import { FaultError, type FieldReader, faultLimits, namespacePattern, show } from '../fields.js';
+import { FaultError, type FieldReader, faultLimits, namespacePattern, formatValue } from '../fields.js';
 import { formField } from '../form.js';
 import { formatDuration } from '../quantities.js';
-import { booleanSchema, arraySchema, stringSchema, whole } from '../schema.js';
-import { trafficCarriers, trafficEffects } from '../traffic.js';
+import { booleanSchema, arraySchema, stringSchema, integerSchema } from '../schema.js';
+import { trafficFaultHandlers, trafficEffects } from '../traffic.js';
 
 type EffectSettings = Pick<
   ApiFault,
@@ -30,7 +30,7 @@ export const apiFaultType: FaultType<ApiFault> = {
   parse: parseApiFault,
   describe: describeApiFault,
   effects: (fault, { instanceNames }) => trafficEffects(fault, instanceNames),
-  scope: { text: describeClients, requiredTargets: () => [trafficCarriers.api.component] },
+  scope: { text: describeClients, requiredTargets: () => [trafficFaultHandlers.api.component] },
   properties: {
     effect: { ...stringSchema('For api: the effect on each matching request.'), enum: [...apiEffects] },
     user: stringSchema('For api: only requests from this user.'),
@@ -39,10 +39,10 @@ export const apiFaultType: FaultType<ApiFault> = {
     userAgent: stringSchema('For api: only requests whose User-Agent begins with this text.'),
     verbs: arraySchema({ type: 'string', enum: [...apiVerbs] }, apiVerbs.length, 'For api: only these verbs.'),
     resource: stringSchema('For api: only this resource, such as pods, deployments.apps or widgets/status.'),
-    skip: whole(0, 'For api: the number of matching requests to let through before the fault applies.'),
+    skip: integerSchema(0, 'For api: the number of matching requests to let through before the fault applies.'),
     code: { type: 'integer', enum: [...apiFaultCodes], description: 'For the effect fail: the HTTP status.' },
-    retryAfterSeconds: whole(1, 'For the code 429: the value of Retry-After. Default: 1.'),
-    revision: whole(
+    retryAfterSeconds: integerSchema(1, 'For the code 429: the value of Retry-After. Default: 1.'),
+    revision: integerSchema(
       1,
       'For the effect staleList: a resourceVersion. Default: the current one at the time of injection.',
     ),
@@ -102,7 +102,7 @@ export const apiFaultType: FaultType<ApiFault> = {
       formField.text('userAgent', 'User agent', 'kubectl'),
       {
         ...formField.text('verbs', 'Verbs', 'update, patch'),
-        toFaultFields: (typed) => ({ verbs: typed.match(/[^\s,]+/g) }),
+        toFaultFields: (enteredText) => ({ verbs: enteredText.match(/[^\s,]+/g) }),
       },
       formField.text('resource', 'Resource', 'pods/status', 'configmaps'),
       formField.text('namespace', 'Namespace', '', 'default'),
@@ -111,7 +111,7 @@ export const apiFaultType: FaultType<ApiFault> = {
       {
         ...formField.choice('code', 'Status', apiFaultCodes.map(String)),
         shownForEffects: ['fail'],
-        toFaultFields: (typed) => ({ code: Number(typed) }),
+        toFaultFields: (enteredText) => ({ code: Number(enteredText) }),
       },
       { ...formField.number('delayMs', 'Time', 'ms', '2000'), shownForEffects: ['delay', 'lagWatch', 'holdWatch'] },
       { ...formField.number('revision', 'Revision', ''), shownForEffects: ['staleList'] },
@@ -139,8 +139,8 @@ function parseApiFault(fields: FieldReader): ApiFault {
     ),
     ...fields.readFilter('namespace', 'the name of a namespace', namespacePattern),
     ...fields.readFilter('name', 'an object name, or a prefix followed by *', /^([^*]+\*?|\*)$/),
-    ...fields.whole('skip', { min: 0, max: faultLimits.requestsMax }),
-    ...fields.whole('count', { min: 1, max: faultLimits.requestsMax }),
+    ...fields.readInteger('skip', { min: 0, max: faultLimits.requestsMax }),
+    ...fields.readInteger('count', { min: 1, max: faultLimits.requestsMax }),
   };
   const { user, serviceAccount, resource = '' } = fault;
   if (user !== undefined && serviceAccount !== undefined)
@@ -168,14 +168,14 @@ function parseEffect(fields: FieldReader): EffectSettings {
   const settings: EffectSettings = {
     effect,
     ...(effect === 'fail' ? { code: fields.readChoice('code', apiFaultCodes) } : {}),
-    ...fields.whole('retryAfterSeconds', { min: 1, max: faultLimits.delayMsMax / 1_000 }),
+    ...fields.readInteger('retryAfterSeconds', { min: 1, max: faultLimits.delayMsMax / 1_000 }),
     ...fields.readDuration('delay', { min: 1, max: faultLimits.delayMsMax }),
-    ...fields.whole('revision', { min: 1, max: Number.MAX_SAFE_INTEGER }),
+    ...fields.readInteger('revision', { min: 1, max: Number.MAX_SAFE_INTEGER }),
     ...(fields.readFlag('anyVersion') ? { anyVersion: true as const } : {}),
   };
-  const onlyValidForError = (field: string, use: string) => new FaultError(fields.pathOf(field), `is only for ${use}`);
+  const onlyValidForError = (field: string, validContext: string) => new FaultError(fields.pathOf(field), `is only for ${validContext}`);
   const needsDelay = effect === 'delay' || effect === 'lagWatch';
-  if (effect !== 'fail' && fields.take('code') !== undefined) throw onlyValidForError('code', 'the effect fail');
+  if (effect !== 'fail' && fields.readRaw('code') !== undefined) throw onlyValidForError('code', 'the effect fail');
   if (settings.code !== 429 && settings.retryAfterSeconds !== undefined)
     throw onlyValidForError('retryAfterSeconds', 'the code 429');
   if (effect !== 'staleList' && settings.revision !== undefined)
@@ -196,7 +196,7 @@ function parseVerbs(fields: FieldReader, effect: EffectSettings): Pick<ApiFault,
     const cause = effect.code === undefined ? `the effect ${effect.effect}` : `the code ${effect.code}`;
     throw new FaultError(
       fields.pathOf('verbs'),
-      `${cause} is possible for ${allowedVerbs.join(', ')}, not for ${show(givenVerb)}`,
+      `${cause} is possible for ${allowedVerbs.join(', ')}, not for ${formatValue(givenVerb)}`,
     );
   });
   return verbs === undefined ? {} : { verbs };

@@ -17,18 +17,18 @@ export const diskFaultType: FaultType<DiskFault> = {
   parse(fields) {
     const target = fields.readTarget('target');
     const full = fields.readFlag('full');
-    const slow = fields.readDuration('fsyncDelay', { max: faultLimits.delayMsMax });
-    if (!full && slow.fsyncDelayMs === undefined)
+    const delayFields = fields.readDuration('fsyncDelay', { max: faultLimits.delayMsMax });
+    if (!full && delayFields.fsyncDelayMs === undefined)
       throw new FaultError(
         fields.pathOf('fsyncDelay'),
         'must be a duration such as 200ms, unless you set full: true',
       );
-    return { kind: 'disk', target, ...slow, ...(full ? { full } : {}) };
+    return { kind: 'disk', target, ...delayFields, ...(full ? { full } : {}) };
   },
   describe(fault) {
-    const slow =
+    const delayTexts =
       fault.fsyncDelayMs === undefined ? [] : [`fsync takes ${formatDuration(fault.fsyncDelayMs)} longer`];
-    return `disk of ${fault.target}: ${[...slow, ...(fault.full === true ? ['full'] : [])].join(', ')}`;
+    return `disk of ${fault.target}: ${[...delayTexts, ...(fault.full === true ? ['full'] : [])].join(', ')}`;
   },
   effects: ({ kind, target, durationMs, ...fault }, cluster) =>
     cluster.healableInstances(target).map((instance) => ({ kind, at: instance, fault })),

@@ -2,7 +2,7 @@ import { parseCommaList } from '../arguments.js';
 import { kindOf } from '../components.js';
 import { type DnsDisturbance, dnsAnswers } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
-import { FaultError, faultLimits, show } from '../fields.js';
+import { FaultError, faultLimits, formatValue } from '../fields.js';
 import { formField } from '../form.js';
 import { formatDuration } from '../quantities.js';
 import { arraySchema } from '../schema.js';
@@ -37,7 +37,7 @@ export const dnsFaultType: FaultType<DnsFault> = {
     if (answerText !== undefined && answer === undefined)
       throw new FaultError(
         fields.pathOf('answer'),
-        `must be one of ${dnsAnswers.join(', ')}, not ${show(answerText)}`,
+        `must be one of ${dnsAnswers.join(', ')}, not ${formatValue(answerText)}`,
       );
     if (answer === undefined && delay.delayMs === undefined)
       throw new FaultError(
@@ -88,11 +88,11 @@ export const dnsFaultType: FaultType<DnsFault> = {
       formField.number('delayMs', 'Later by', 'ms'),
       {
         ...formField.choice('answer', 'Answer', ['right', ...dnsAnswers], 'none'),
-        toFaultFields: (typed) => ({ answer: dnsAnswers.find((candidate) => candidate === typed) }),
+        toFaultFields: (enteredText) => ({ answer: dnsAnswers.find((candidate) => candidate === enteredText) }),
       },
       {
         ...formField.text('names', 'Only for these names', 'db, api.example.com'),
-        toFaultFields: (typed) => ({ names: parseCommaList(typed) }),
+        toFaultFields: (enteredText) => ({ names: parseCommaList(enteredText) }),
       },
     ],
     submitText: () => 'Break DNS',

@@ -14,7 +14,7 @@ import {
   requireCapability,
   requireLookupResults,
   resolveInstances,
-  uncutPodWarnings,
+  hostNetworkWarnings,
 } from '../site.js';
 
 /** Each selected node or pod keeps running, but no traffic enters or leaves it. */
@@ -31,8 +31,8 @@ export const isolateFaultType: FaultType<IsolateFault> = {
   kind: 'isolate',
   parse: (fields) => ({
     kind: 'isolate',
-    target: requireValidTarget(fields.take('target'), fields.pathOf('target'), ['nodes', 'pods']),
-    ...(fields.take('from') === undefined ? {} : { from: fields.readChoice('from', ['api'] as const) }),
+    target: requireValidTarget(fields.readRaw('target'), fields.pathOf('target'), ['nodes', 'pods']),
+    ...(fields.readRaw('from') === undefined ? {} : { from: fields.readChoice('from', ['api'] as const) }),
     ...(fields.readFlag('oneWay') ? { oneWay: true } : {}),
   }),
   describe: ({ target, from, oneWay }) =>
@@ -51,7 +51,7 @@ export const isolateFaultType: FaultType<IsolateFault> = {
   warnings: ({ target }, cluster) =>
     selectsPods(target)
       ? []
-      : resolveInstances(cluster, target).flatMap((node) => uncutPodWarnings(cluster, node)),
+      : resolveInstances(cluster, target).flatMap((node) => hostNetworkWarnings(cluster, node)),
   command: {
     options: [['--from <peer>', "isolate: 'api' blocks only access to the Kubernetes API"]],
     examples: ['isolate node-1', 'isolate role=primary --from api'],
@@ -74,9 +74,9 @@ function podEffects(
   cut: NetworkCut,
   cluster: TargetResolver,
 ): Effect[] {
-  const selected = requireLookupResults(cluster).pods(target);
-  const podUidsByNode = groupPodUidsByNode(cluster, selected, 'cut');
-  const sides = { from: { uids: selected.map(({ uid }) => uid) }, to: allAddresses };
+  const selectedPods = requireLookupResults(cluster).pods(target);
+  const podUidsByNode = groupPodUidsByNode(cluster, selectedPods, 'cut');
+  const sides = { from: { uids: selectedPods.map(({ uid }) => uid) }, to: allAddresses };
   return [
     ...podUidsByNode.map(([instance, pods]): Effect => ({ kind: 'node', at: instance, fault: { ...cut, pods } })),
     ...(from === undefined ? proxyCutEffects(cluster, sides, oneWay) : []),

@@ -118,14 +118,14 @@ export const linkFaultType: FaultType<LinkFault> = {
       { name: 'to', label: 'To', type: 'link-end', initialValue: '*' },
       formField.number('delayMs', 'Delay', 'ms'),
       formField.number('jitterMs', 'Jitter', 'ms'),
-      { ...formField.number('lossPercent', 'Loss', '%'), toFaultFields: (typed) => ({ lossRate: Number(typed) * 0.01 }) },
+      { ...formField.number('lossPercent', 'Loss', '%'), toFaultFields: (enteredText) => ({ lossRate: Number(enteredText) * 0.01 }) },
       {
         ...formField.number('bandwidthKib', 'Bandwidth', 'KiB/s'),
-        toFaultFields: (typed) => ({ bandwidthBytesPerSecond: Number(typed) * 1_024 }),
+        toFaultFields: (enteredText) => ({ bandwidthBytesPerSecond: Number(enteredText) * 1_024 }),
       },
       {
         ...formField.text('messages', 'Only these messages', 'AppendEntries, watch pods'),
-        toFaultFields: (typed) => ({ messages: parseCommaList(typed) }),
+        toFaultFields: (enteredText) => ({ messages: parseCommaList(enteredText) }),
       },
       formField.flag('blocked', 'Block'),
     ],

@@ -3,7 +3,7 @@
 import { kindOf } from '../components.js';
 import type { ClusterService, Effect, TargetResolver } from '../effect.js';
 import type { NetworkCut, Peer } from '../node-fault.js';
-import { proxyCutEffects, requireLookupResults, uncutPodWarnings, unsupportedReason } from '../site.js';
+import { proxyCutEffects, requireLookupResults, hostNetworkWarnings, unsupportedReason } from '../site.js';
 
 type Groups = readonly (readonly string[])[];
 
@@ -52,7 +52,7 @@ export function podCutWarnings(groups: Groups, oneWay: boolean, cluster: TargetR
           ({ kind }) =>
             `the pods of ${node} still reach every ${kind}: to cut them off, all instances must be in other groups and the API must be available`,
         );
-      return [...stillReachableWarnings, ...uncutPodWarnings(cluster, node)];
+      return [...stillReachableWarnings, ...hostNetworkWarnings(cluster, node)];
     }),
   );
 }

@@ -23,7 +23,7 @@ export const partitionFaultType: FaultType<PartitionFault> = {
   kind: 'partition',
   parse(fields) {
     const path = fields.pathOf('groups');
-    const groups = fields.take('groups');
+    const groups = fields.readRaw('groups');
     const formatError = `must be 2 to ${faultLimits.groupsMax} lists of components: [[etcd-raft-0], [etcd-raft-1, etcd-raft-2]]`;
     if (!Array.isArray(groups) || groups.length < 2 || groups.length > faultLimits.groupsMax)
       throw new FaultError(path, formatError);
@@ -119,7 +119,7 @@ export const partitionFaultType: FaultType<PartitionFault> = {
           'commas between names, / between groups',
           'etcd-raft-0 / etcd-raft-1, etcd-raft-2',
         ),
-        toFaultFields: (typed) => ({ groups: splitAtSlashes(typed).map(parseGroup) }),
+        toFaultFields: (enteredText) => ({ groups: splitAtSlashes(enteredText).map(parseGroup) }),
       },
       formField.flag('oneWay', 'Only messages from the first group'),
       formField.flag('wholeNode', 'Whole nodes, with their pods'),

@@ -2,7 +2,7 @@ import type { PodSelection } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits, podNamePattern } from '../fields.js';
 import { formField } from '../form.js';
-import { stringSchema, whole } from '../schema.js';
+import { stringSchema, integerSchema } from '../schema.js';
 
 /** Deletes pods without a grace period. */
 export interface PodKillFault extends WithDuration, PodSelection {
@@ -25,7 +25,7 @@ export const podKillFaultType: FaultType<PodKillFault> = {
       namespace,
       ...(selector === undefined ? {} : { selector }),
       ...(name === undefined ? {} : { name }),
-      ...fields.whole('count', { min: 1, max: faultLimits.podsMax }),
+      ...fields.readInteger('count', { min: 1, max: faultLimits.podsMax }),
     };
   },
   describe(fault) {
@@ -39,7 +39,7 @@ export const podKillFaultType: FaultType<PodKillFault> = {
     namespace: stringSchema('For pods: their namespace. For api: only requests in this namespace.'),
     selector: stringSchema('For pods: a label selector such as app=web.'),
     name: stringSchema('For a pod: its name. For api: only objects with this name; a trailing * is a wildcard.'),
-    count: whole(
+    count: integerSchema(
       1,
       'For pods: how many are deleted. For api: how many requests are affected; all by default.',
     ),

@@ -10,7 +10,7 @@ import { describePodSet, parsePodSet } from '../pod-set.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
 import { booleanSchema } from '../schema.js';
 import { groupPodUidsByNode, requireLookupResults } from '../site.js';
-import { trafficCarriers, trafficEffects } from '../traffic.js';
+import { trafficFaultHandlers, trafficEffects } from '../traffic.js';
 
 const targetOf = (pods: PodSet): string => `pod/${describePodSet(pods)}`;
 
@@ -21,7 +21,7 @@ const podSetInputs = [
 
 const podScope: NonNullable<FaultType<PodNetworkFault>['scope']> = {
   text: ({ from, to, oneWay }) => [from, to].map(describePodSet).join(oneWay === true ? ' -> ' : ' <-> '),
-  requiredTargets: ({ kind }) => [trafficCarriers[kind].component],
+  requiredTargets: ({ kind }) => [trafficFaultHandlers[kind].component],
 };
 
 const sharedDefinition: Pick<FaultType<PodNetworkFault>, 'describe' | 'effects' | 'scope'> = {
@@ -131,7 +131,7 @@ export const podLinkFaultType: FaultType<PodNetworkFault> = {
       'Packets between two sets of pods are dropped, delayed or throttled, or their connections are reset.',
     fields: [
       ...podSetInputs,
-      { ...formField.number('lossPercent', 'Loss', '%', '10'), toFaultFields: (typed) => ({ lossRate: `${typed}%` }) },
+      { ...formField.number('lossPercent', 'Loss', '%', '10'), toFaultFields: (enteredText) => ({ lossRate: `${enteredText}%` }) },
       formField.number('delayMs', 'Delay', 'ms'),
       formField.number('jitterMs', 'Jitter', 'ms'),
       formField.text('bandwidth', 'Bandwidth', '64KB/s'),
@@ -152,8 +152,8 @@ function argumentsToFields(command: string, positionals: readonly string[], opti
 }
 
 function parseSides(fields: FieldReader): Pick<PodNetworkFault, 'from' | 'to' | 'oneWay'> {
-  const from = parsePodSet(fields.take('from'), fields.pathOf('from'));
-  const to = parsePodSet(fields.take('to'), fields.pathOf('to'));
+  const from = parsePodSet(fields.readRaw('from'), fields.pathOf('from'));
+  const to = parsePodSet(fields.readRaw('to'), fields.pathOf('to'));
   if (from.name !== undefined && from.name === to.name && from.namespace === to.namespace)
     throw new FaultError(fields.pathOf('to'), `must select different pods than ${describePodSet(from)}`);
   return { from, to, ...(fields.readFlag('oneWay') ? { oneWay: true } : {}) };

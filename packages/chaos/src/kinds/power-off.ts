@@ -9,7 +9,7 @@ import {
   proxyCutEffects,
   requireCapability,
   resolveInstances,
-  uncutPodWarnings,
+  hostNetworkWarnings,
 } from '../site.js';
 
 /**
@@ -25,7 +25,7 @@ export const powerOffFaultType: FaultType<PowerOffFault> = {
   kind: 'powerOff',
   parse: (fields) => ({
     kind: 'powerOff',
-    target: requireValidTarget(fields.take('target'), fields.pathOf('target'), ['nodes']),
+    target: requireValidTarget(fields.readRaw('target'), fields.pathOf('target'), ['nodes']),
   }),
   describe: ({ target }) => `power off ${target}`,
   lookups: ({ target }) => ({ targets: [target], needsNodeFacts: true }),
@@ -46,7 +46,7 @@ export const powerOffFaultType: FaultType<PowerOffFault> = {
   },
   warnings: ({ target }, cluster) => [
     'writes that were not synced to disk survive, unlike in a real power loss',
-    ...resolveInstances(cluster, target).flatMap((node) => uncutPodWarnings(cluster, node)),
+    ...resolveInstances(cluster, target).flatMap((node) => hostNetworkWarnings(cluster, node)),
   ],
   command: {
     examples: ['power-off node-of/role=primary --duration 1m', 'power-off zone=a'],

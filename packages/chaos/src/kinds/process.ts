@@ -69,14 +69,14 @@ export const processFaultType = (kind: ProcessFault['kind']): FaultType<ProcessF
   kind,
   isInstant: kind === 'kill' || kind === 'restart',
   parse(fields) {
-    const takesPods = kind === 'kill' || kind === 'pause';
+    const acceptsPodTargets = kind === 'kill' || kind === 'pause';
     const target =
       kind === 'restart'
         ? fields.readTarget('target')
         : requireValidTarget(
-            fields.take('target'),
+            fields.readRaw('target'),
             fields.pathOf('target'),
-            takesPods ? ['components', 'nodes', 'pods'] : ['components', 'nodes'],
+            acceptsPodTargets ? ['components', 'nodes', 'pods'] : ['components', 'nodes'],
           );
     const isWholeNode =
       fields.readFlag('wholeNode') || (parsePlacementTarget(target) !== undefined && selectsNodes(target));
@@ -123,8 +123,8 @@ function podEffects({ kind, target, durationMs }: ProcessFault, cluster: TargetR
       'fault.duration',
       'does not apply to killing a pod, because its kubelet restarts it',
     );
-  const selected = requireLookupResults(cluster).pods(target);
-  return groupPodUidsByNode(cluster, selected, kind === 'kill' ? 'crash' : 'freeze').map(([at, pods]) =>
+  const selectedPods = requireLookupResults(cluster).pods(target);
+  return groupPodUidsByNode(cluster, selectedPods, kind === 'kill' ? 'crash' : 'freeze').map(([at, pods]) =>
     kind === 'kill' ? { kind: 'crash', at, pods } : { kind: 'node', at, fault: { action: 'freeze', pods } },
   );
 }
@@ -132,10 +132,10 @@ function podEffects({ kind, target, durationMs }: ProcessFault, cluster: TargetR
 function pauseWarnings(node: string, cluster: TargetResolver): string[] {
   const problem = unsupportedReason(cluster, node, 'freeze');
   const nodeOnlyComponents = componentsOnNodeNetwork(cluster, node);
-  const shared = componentsOnNode(cluster, node).filter((name) => !nodeOnlyComponents.includes(name));
+  const sharedComponents = componentsOnNode(cluster, node).filter((name) => !nodeOnlyComponents.includes(name));
   return [
     ...(problem === undefined ? [] : [`the pods may keep running: ${problem}`]),
-    ...shared.map((name) => `${name} is paused too, and Service addresses that it holds hang for all nodes`),
+    ...sharedComponents.map((name) => `${name} is paused too, and Service addresses that it holds hang for all nodes`),
   ];
 }
 

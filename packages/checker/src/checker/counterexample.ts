@@ -37,12 +37,12 @@ export function findCounterexample<State, Operation>(
 ): Counterexample<State, Operation> | undefined {
   const { violation } = checkLinearizable(model, history, options);
   if (violation === undefined) return undefined;
-  const shrunk = shrink(model, violation.history);
+  const shrunkHistory = shrink(model, violation.history);
   return {
     model,
     partition: violation.partition,
-    history: shrunk,
-    order: searchOrder(model, shrunk),
+    history: shrunkHistory,
+    order: searchOrder(model, shrunkHistory),
     originalOperationCount: violation.history.length,
   };
 }
@@ -52,17 +52,17 @@ function shrink<State, Operation>(
   history: readonly HistoryEntry<Operation>[],
 ): readonly HistoryEntry<Operation>[] {
   let entries: readonly HistoryEntry<Operation>[] = [...history].sort((a, b) => a.calledAtMs - b.calledAtMs);
-  let searches = 0;
-  const violates = (candidate: readonly HistoryEntry<Operation>[]): boolean => {
-    searches += 1;
+  let searchCount = 0;
+  const hasViolation = (candidate: readonly HistoryEntry<Operation>[]): boolean => {
+    searchCount += 1;
     return (
       searchOrder(model, candidate, { configurationsMax: shrinkConfigurationsMax }).verdict === 'violation'
     );
   };
   for (const { omitted } of shrinkCandidates(() => entries)) {
-    if (searches >= searchesMax) break;
+    if (searchCount >= searchesMax) break;
     const remainingEntries = removeWithObservers(model, entries, new Set(omitted));
-    if (remainingEntries.length > 0 && violates(remainingEntries)) entries = remainingEntries;
+    if (remainingEntries.length > 0 && hasViolation(remainingEntries)) entries = remainingEntries;
   }
   // In the smaller history the failure may come earlier. Operations called after the failure are not needed.
   const { failsAtMs } = searchOrder(model, entries);
@@ -106,7 +106,7 @@ export function describeCounterexample<State, Operation>(counterexample: Counter
     .map((entry) => {
       const { call, response } = model.describe(entry.operation);
       const position = order.placed.findIndex((placed) => placed.entry === entry);
-      const annotation = entry === order.stuck ? '  <- has no place' : position === -1 ? '' : `  (${position + 1})`;
+      const annotation = entry === order.unplaceable ? '  <- has no place' : position === -1 ? '' : `  (${position + 1})`;
       return `${formatTime(entry.calledAtMs)} ..${formatTime(entry.returnedAtMs)} ms  ${entry.client.padEnd(16)} ${call} -> ${response}${annotation}`;
     });
   const state = order.placed.at(-1)?.state ?? model.initialState;

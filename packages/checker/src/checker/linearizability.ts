@@ -96,7 +96,7 @@ export interface Order<State, Operation> {
   /** The longest order found, with the state after each operation. */
   readonly placed: readonly { readonly entry: HistoryEntry<Operation>; readonly state: State }[];
   /** The operation that returned at `failsAtMs` and has no place in that order. */
-  readonly stuck: HistoryEntry<Operation> | undefined;
+  readonly unplaceable: HistoryEntry<Operation> | undefined;
   /** The earliest time at which no order explains all the responses given so far. */
   readonly failsAtMs: number;
 }
@@ -107,7 +107,7 @@ export function searchOrder<State, Operation>(
   history: readonly HistoryEntry<Operation>[],
   options: CheckOptions = {},
 ): Order<State, Operation> {
-  return new Search(model, history, options.configurationsMax ?? configurationsMaxDefault).run();
+  return new OrderSearch(model, history, options.configurationsMax ?? configurationsMaxDefault).run();
 }
 
 interface Frame<State> {
@@ -122,7 +122,7 @@ interface Frame<State> {
   readonly isForced: boolean;
 }
 
-class Search<State, Operation> {
+class OrderSearch<State, Operation> {
   readonly #model: Model<State, Operation>;
   readonly #configurationsMax: number;
   /** Completed operations in order of their calls, then those of unknown outcome. */
@@ -155,13 +155,13 @@ class Search<State, Operation> {
     this.#state = model.initialState;
     const entriesByCallTime = [...history].sort((a, b) => a.calledAtMs - b.calledAtMs);
     const completedEntries = entriesByCallTime.filter(hasResponse);
-    const unknown = entriesByCallTime.filter(
+    const unknownOutcomeEntries = entriesByCallTime.filter(
       (entry) =>
         !hasResponse(entry) &&
         model.isWrite(entry.operation) &&
         history.some((other) => other !== entry && model.observes(other.operation, entry.operation)),
     );
-    this.#entries = [...completedEntries, ...unknown];
+    this.#entries = [...completedEntries, ...unknownOutcomeEntries];
     this.#completedCount = completedEntries.length;
     this.#unplacedCount = completedEntries.length;
     this.#placedBits = new Uint32Array(Math.ceil(this.#entries.length / 32) + 1);
@@ -227,16 +227,16 @@ class Search<State, Operation> {
     const nextState = this.#model.step(this.#state, entry.operation);
     if (nextState === undefined) return 'no';
     const key = this.#model.stateKey(nextState);
-    const unchanged = key === this.#model.stateKey(this.#state);
+    const isUnchanged = key === this.#model.stateKey(this.#state);
     const isCompleted = entryIndex < this.#completedCount;
-    if (unchanged && !isCompleted) return 'no';
+    if (isUnchanged && !isCompleted) return 'no';
     // A read that fits now can be placed now. A write that changes nothing here may still have to come later.
-    const isForced = unchanged && !this.#model.isWrite(entry.operation);
+    const isForced = isUnchanged && !this.#model.isWrite(entry.operation);
     const frame = { entryIndex, state: this.#state, highestPlaced: this.#highestPlaced, isForced };
     this.#markPlaced(entryIndex);
     const configuration = `${this.#placedKey()}|${key}`;
     if (this.#visitedConfigurations.has(configuration)) {
-      this.#unlift(frame);
+      this.#unmarkPlaced(frame);
       return isForced ? 'dead' : 'no';
     }
     this.#visitedConfigurations.add(configuration);
@@ -251,7 +251,7 @@ class Search<State, Operation> {
    */
   #backtrack(): number | undefined {
     for (let frame = this.#frames.pop(); frame !== undefined; frame = this.#frames.pop()) {
-      this.#unlift(frame);
+      this.#unmarkPlaced(frame);
       this.#state = frame.state;
       if (!frame.isForced) return this.#nextNode[1 + frame.entryIndex] ?? -1;
     }
@@ -281,7 +281,7 @@ class Search<State, Operation> {
    * Must be called in the reverse order of `#markPlaced`, so that each node finds the neighbours it had when it was
    * removed.
    */
-  #unlift({ entryIndex, highestPlaced }: Frame<State>): void {
+  #unmarkPlaced({ entryIndex, highestPlaced }: Frame<State>): void {
     const wordIndex = entryIndex >>> 5;
     this.#placedBits[wordIndex] = (this.#placedBits[wordIndex] ?? 0) & ~(1 << (entryIndex & 31));
     if (entryIndex < this.#completedCount) {
@@ -342,7 +342,7 @@ class Search<State, Operation> {
       verdict,
       configurations: this.#visitedConfigurations.size,
       placed,
-      stuck:
+      unplaceable:
         verdict === 'violation' && this.#longestOrder !== undefined ? this.#entries[this.#longestOrder.stuck] : undefined,
       failsAtMs: this.#failsAtMs,
     };

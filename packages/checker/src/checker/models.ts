@@ -61,7 +61,7 @@ export const registerModel: Model<string | null, RegisterOperation> = {
       case 'compareAndSwap':
         return {
           call: `swap ${operation.key}: ${formatValue(operation.expected)} for ${operation.value}`,
-          response: swapResult(operation),
+          response: describeSwapResult(operation),
         };
       default:
         return operation satisfies never;
@@ -89,7 +89,7 @@ function stepRegister(state: string | null, operation: RegisterOperation): strin
   }
 }
 
-function swapResult(operation: { swapped: boolean | undefined; found?: Value; read?: boolean }): string {
+function describeSwapResult(operation: { swapped: boolean | undefined; found?: Value; read?: boolean }): string {
   if (operation.swapped === undefined) return '?';
   if (operation.swapped) return 'swapped';
   return operation.read === true ? `refused, found ${formatValue(operation.found)}` : 'refused';

@@ -18,7 +18,7 @@ interface Bar {
   readonly row: number;
   readonly startColumn: number;
   /** Column of the return, or the last column when the response was lost. */
-  readonly to: number;
+  readonly endColumn: number;
   /** The position in the order found, from 1. It is 0 if the operation was not placed. */
   readonly orderPosition: number;
   readonly isUnplaceable: boolean;
@@ -35,16 +35,16 @@ export function counterexampleHtml<State, Operation>(
 ): string {
   const { model, history, order, partition } = counterexample;
   const bars = layOutBars(counterexample);
-  const stuck = bars.find((bar) => bar.isUnplaceable);
+  const unplaceableBar = bars.find((bar) => bar.isUnplaceable);
   const finalState = order.placed.at(-1)?.state ?? model.initialState;
   const explanation =
-    stuck === undefined
+    unplaceableBar === undefined
       ? 'No order of these operations explains all answers.'
       : `After the operations that could be placed, the state is <code>${escapeHtml(model.describeState(finalState))}</code>: ` +
-        `<code class="stuck">${escapeHtml(stuck.call)}</code> cannot have answered <code class="stuck">${escapeHtml(stuck.answer)}</code>, and no other order does better.`;
+        `<code class="stuck">${escapeHtml(unplaceableBar.call)}</code> cannot have answered <code class="stuck">${escapeHtml(unplaceableBar.answer)}</code>, and no other order does better.`;
   const rows = [...bars]
     .sort((a, b) => a.entry.calledAtMs - b.entry.calledAtMs)
-    .map((bar) => tableRow(bar, startOf(history)))
+    .map((bar) => tableRow(bar, firstCallTime(history)))
     .join('\n');
   return `<!doctype html>
 <html lang="en">
@@ -88,22 +88,22 @@ export function counterexampleSvg<State, Operation>(counterexample: Counterexamp
   const edges = columnEdges(bars, leftMargin);
   const width = (edges.at(-1) ?? leftMargin) + 30;
   const height = topMargin + clients.length * rowHeight + 34;
-  const x = (column: number) => edges[column] ?? leftMargin;
-  const y = (row: number) => topMargin + row * rowHeight + 26;
+  const columnX = (column: number) => edges[column] ?? leftMargin;
+  const rowY = (row: number) => topMargin + row * rowHeight + 26;
   const lanes = clients.map(
     (client, row) =>
-      `<text class="client" x="${leftMargin - 14}" y="${y(row) + 15}" text-anchor="end">${escapeHtml(client)}</text>` +
-      `<line class="lane" x1="${leftMargin}" x2="${width - 12}" y1="${y(row) + barHeight / 2}" y2="${y(row) + barHeight / 2}"/>`,
+      `<text class="client" x="${leftMargin - 14}" y="${rowY(row) + 15}" text-anchor="end">${escapeHtml(client)}</text>` +
+      `<line class="lane" x1="${leftMargin}" x2="${width - 12}" y1="${rowY(row) + barHeight / 2}" y2="${rowY(row) + barHeight / 2}"/>`,
   );
   const label = `${counterexample.history.length} operations that no order explains`;
-  const size = `viewBox="0 0 ${width} ${height}" width="${width}" height="${height}"`;
-  return `<svg xmlns="http://www.w3.org/2000/svg" ${size} role="img" aria-label="${label}">
+  const sizeAttributes = `viewBox="0 0 ${width} ${height}" width="${width}" height="${height}"`;
+  return `<svg xmlns="http://www.w3.org/2000/svg" ${sizeAttributes} role="img" aria-label="${label}">
 <style>${svgStyle}</style>
 ${lanes.join('\n')}
-${ticks(bars, x, height, startOf(counterexample.history))}
-${stateChangesSvg(counterexample, bars, x, y)}
-${bars.map((bar) => barSvg(bar, x, y, width)).join('\n')}
-${orderSvg(counterexample, bars, x, y)}
+${ticksSvg(bars, columnX, height, firstCallTime(counterexample.history))}
+${stateChangesSvg(counterexample, bars, columnX, rowY)}
+${bars.map((bar) => barSvg(bar, columnX, rowY, width)).join('\n')}
+${orderSvg(counterexample, bars, columnX, rowY)}
 <text class="client" x="${leftMargin - 14}" y="${topMargin - 18}" text-anchor="end">state</text>
 </svg>`;
 }
@@ -119,9 +119,9 @@ function layOutBars<State, Operation>(counterexample: Counterexample<State, Oper
     ...describeEntry(model, entry),
     row: clients.indexOf(entry.client),
     startColumn: times.indexOf(entry.calledAtMs),
-    to: Number.isFinite(entry.returnedAtMs) ? times.indexOf(entry.returnedAtMs) : times.length,
+    endColumn: Number.isFinite(entry.returnedAtMs) ? times.indexOf(entry.returnedAtMs) : times.length,
     orderPosition: order.placed.findIndex((placed) => placed.entry === entry) + 1,
-    isUnplaceable: entry === order.stuck,
+    isUnplaceable: entry === order.unplaceable,
   }));
 }
 
@@ -133,14 +133,14 @@ function describeEntry<State, Operation>(model: Model<State, Operation>, entry: 
 
 /** The x position of each column. Columns are wide enough for the labels of each bar. */
 function columnEdges(bars: readonly Bar[], leftMargin: number): number[] {
-  const columnCount = Math.max(...bars.map((bar) => bar.to)) + 1;
+  const columnCount = Math.max(...bars.map((bar) => bar.endColumn)) + 1;
   const widths = Array.from({ length: columnCount - 1 }, () => columnWidthMin);
-  for (const bar of [...bars].sort((a, b) => a.to - a.startColumn - (b.to - b.startColumn))) {
+  for (const bar of [...bars].sort((a, b) => a.endColumn - a.startColumn - (b.endColumn - b.startColumn))) {
     const neededWidth = Math.max(bar.call.length, bar.answer.length + 3, 6) * characterWidth + 26;
-    const currentWidth = widths.slice(bar.startColumn, bar.to).reduce((sum, width) => sum + width, 0);
-    const columns = bar.to - bar.startColumn;
+    const currentWidth = widths.slice(bar.startColumn, bar.endColumn).reduce((sum, width) => sum + width, 0);
+    const columns = bar.endColumn - bar.startColumn;
     if (columns === 0 || currentWidth >= neededWidth) continue;
-    for (let column = bar.startColumn; column < bar.to; column += 1)
+    for (let column = bar.startColumn; column < bar.endColumn; column += 1)
       widths[column] = (widths[column] ?? columnWidthMin) + (neededWidth - currentWidth) / columns;
   }
   const edges = [leftMargin + 10];
@@ -148,31 +148,31 @@ function columnEdges(bars: readonly Bar[], leftMargin: number): number[] {
   return edges;
 }
 
-function ticks(bars: readonly Bar[], x: (column: number) => number, height: number, startMs: number): string {
+function ticksSvg(bars: readonly Bar[], columnX: (column: number) => number, height: number, startMs: number): string {
   const timeByColumn = new Map<number, number>();
-  for (const { entry, startColumn, to } of bars) {
+  for (const { entry, startColumn, endColumn } of bars) {
     timeByColumn.set(startColumn, entry.calledAtMs);
-    if (Number.isFinite(entry.returnedAtMs)) timeByColumn.set(to, entry.returnedAtMs);
+    if (Number.isFinite(entry.returnedAtMs)) timeByColumn.set(endColumn, entry.returnedAtMs);
   }
   let nextFreeX = 0;
   return [...timeByColumn]
     .sort(([a], [b]) => a - b)
     .map(([column, ms]) => {
-      const line = `<line class="tick" x1="${x(column)}" x2="${x(column)}" y1="${topMargin - 8}" y2="${height - 30}"/>`;
+      const line = `<line class="tick" x1="${columnX(column)}" x2="${columnX(column)}" y1="${topMargin - 8}" y2="${height - 30}"/>`;
       const text = `${(ms - startMs).toFixed(1)} ms`;
-      if (x(column) < nextFreeX) return line;
-      nextFreeX = x(column) + text.length * characterWidth + 8;
-      return `${line}<text class="time" x="${x(column)}" y="${height - 12}" text-anchor="middle">${text}</text>`;
+      if (columnX(column) < nextFreeX) return line;
+      nextFreeX = columnX(column) + text.length * characterWidth + 8;
+      return `${line}<text class="time" x="${columnX(column)}" y="${height - 12}" text-anchor="middle">${text}</text>`;
     })
     .join('\n');
 }
 
-function barSvg(bar: Bar, x: (column: number) => number, y: (row: number) => number, width: number): string {
+function barSvg(bar: Bar, columnX: (column: number) => number, rowY: (row: number) => number, width: number): string {
   const isResponseLost = !Number.isFinite(bar.entry.returnedAtMs);
   const cssClass = bar.isUnplaceable ? 'red' : bar.orderPosition > 0 ? 'done' : 'left';
-  const x1 = x(bar.startColumn);
-  const x2 = isResponseLost ? width - 14 : Math.max(x(bar.to), x1 + 8);
-  const row = y(bar.row);
+  const x1 = columnX(bar.startColumn);
+  const x2 = isResponseLost ? width - 14 : Math.max(columnX(bar.endColumn), x1 + 8);
+  const row = rowY(bar.row);
   return (
     `<g class="${cssClass}${isResponseLost ? ' lost' : ''}"><title>${escapeHtml(`${bar.entry.client}: ${bar.call} -> ${bar.answer}`)}</title>` +
     `<rect x="${x1}" y="${row}" width="${x2 - x1}" height="${barHeight}" rx="5"/>` +
@@ -192,16 +192,16 @@ interface Step {
 function linearizationPoints<State, Operation>(
   counterexample: Counterexample<State, Operation>,
   bars: readonly Bar[],
-  x: (column: number) => number,
-  y: (row: number) => number,
+  columnX: (column: number) => number,
+  rowY: (row: number) => number,
 ): Step[] {
   let stepX = 0;
   return counterexample.order.placed.flatMap(({ entry, state }) => {
     const bar = bars.find((candidate) => candidate.entry === entry);
     if (bar === undefined) return [];
-    stepX = Math.max(stepX + 16, x(bar.startColumn) + 13);
+    stepX = Math.max(stepX + 16, columnX(bar.startColumn) + 13);
     return [
-      { x: stepX, y: y(bar.row) + barHeight / 2, orderPosition: bar.orderPosition, state: counterexample.model.describeState(state) },
+      { x: stepX, y: rowY(bar.row) + barHeight / 2, orderPosition: bar.orderPosition, state: counterexample.model.describeState(state) },
     ];
   });
 }
@@ -210,12 +210,12 @@ function linearizationPoints<State, Operation>(
 function stateChangesSvg<State, Operation>(
   counterexample: Counterexample<State, Operation>,
   bars: readonly Bar[],
-  x: (column: number) => number,
-  y: (row: number) => number,
+  columnX: (column: number) => number,
+  rowY: (row: number) => number,
 ): string {
   let nextFreeX = 0;
   let previousState = counterexample.model.describeState(counterexample.model.initialState);
-  return linearizationPoints(counterexample, bars, x, y)
+  return linearizationPoints(counterexample, bars, columnX, rowY)
     .filter((step) => {
       const changed = step.state !== previousState;
       previousState = step.state;
@@ -236,10 +236,10 @@ function stateChangesSvg<State, Operation>(
 function orderSvg<State, Operation>(
   counterexample: Counterexample<State, Operation>,
   bars: readonly Bar[],
-  x: (column: number) => number,
-  y: (row: number) => number,
+  columnX: (column: number) => number,
+  rowY: (row: number) => number,
 ): string {
-  const points = linearizationPoints(counterexample, bars, x, y);
+  const points = linearizationPoints(counterexample, bars, columnX, rowY);
   const path = points.map((point, step) => `${step === 0 ? 'M' : 'L'}${point.x} ${point.y}`).join(' ');
   const dots = points.map(
     (point) =>
@@ -258,7 +258,7 @@ function tableRow(bar: Bar, startMs: number): string {
   );
 }
 
-function startOf(history: readonly HistoryEntry<unknown>[]): number {
+function firstCallTime(history: readonly HistoryEntry<unknown>[]): number {
   return Math.min(...history.map((entry) => entry.calledAtMs));
 }
 

@@ -4,13 +4,13 @@
  * the failure remains, the caller removes at least the omitted items from the list that `getItems` returns.
  */
 export function* shrinkCandidates<T>(getItems: () => readonly T[]): Generator<{ omitted: T[]; rest: T[] }> {
-  for (let size = Math.ceil(getItems().length / 2); size >= 1; size = Math.ceil(size / 2)) {
+  for (let chunkSize = Math.ceil(getItems().length / 2); chunkSize >= 1; chunkSize = Math.ceil(chunkSize / 2)) {
     const { length } = getItems();
     for (let chunkStart = 0; chunkStart < getItems().length; ) {
       const items = getItems();
-      yield { omitted: items.slice(chunkStart, chunkStart + size), rest: items.toSpliced(chunkStart, size) };
-      if (getItems().length === items.length) chunkStart += size;
+      yield { omitted: items.slice(chunkStart, chunkStart + chunkSize), rest: items.toSpliced(chunkStart, chunkSize) };
+      if (getItems().length === items.length) chunkStart += chunkSize;
     }
-    if (size === 1 && getItems().length === length) return;
+    if (chunkSize === 1 && getItems().length === length) return;
   }
 }

@@ -50,12 +50,12 @@ export interface ClientDependencies {
   readonly recorder: Recorder;
   readonly workload: Workload;
   /** Returns true when the client must stop. */
-  readonly stop: () => boolean;
+  readonly shouldStop: () => boolean;
   /**
    * Returns an ID of the etcd member process that this client talks to. The ID changes when the member
    * restarts. Absent when the client talks to several members.
    */
-  readonly session?: () => string | undefined;
+  readonly memberSession?: () => string | undefined;
 }
 
 /**
@@ -63,9 +63,9 @@ export interface ClientDependencies {
  * operation's call time, return time and response.
  */
 export async function runClient(dependencies: ClientDependencies): Promise<void> {
-  const { world, workload, stop } = dependencies;
+  const { world, workload, shouldStop } = dependencies;
   const client = new WorkloadClient(dependencies);
-  while (!stop()) {
+  while (!shouldStop()) {
     await client.runRandomOperation();
     await world.timers.sleep(world.random.next() * workload.thinkMsMax);
   }
@@ -89,7 +89,7 @@ class WorkloadClient {
     if (roll < register) await this.#operateOnRegister();
     else if (roll < register + read) await this.#readRegister();
     else if (roll < register + read + set) await this.#operateOnSet();
-    else if (roll < register + read + set + txn) await this.#txn();
+    else if (roll < register + read + set + txn) await this.#runTxn();
     else await this.#readSerializable();
   }
 
@@ -200,9 +200,9 @@ class WorkloadClient {
   }
 
   /** Reads two of three keys in one transaction, then changes both if they still have the same values. */
-  async #txn(): Promise<void> {
+  async #runTxn(): Promise<void> {
     const { name, world, recorder, workload } = this.#dependencies;
-    const group = `${workload.prefix}txn/${this.#currentGroup(recorder.txns)}`;
+    const group = `${workload.prefix}txn/${this.#currentGroup(recorder.txnHistory)}`;
     const firstKeyIndex = world.random.int(3);
     const keys = [`${group}/${firstKeyIndex}`, `${group}/${(firstKeyIndex + 1) % 3}`];
     const readAtMs = world.clock.monotonicMs();
@@ -210,7 +210,7 @@ class WorkloadClient {
     if (typeof read === 'string') return;
     const valuesBefore = keys.map((key): [string, Value] => [key, valuesOf(read.response).get(key)]);
     const baseOperation = { type: 'txn' as const, group };
-    recorder.txns.push({
+    recorder.txnHistory.push({
       client: name,
       operation: { ...baseOperation, compare: [], puts: [], succeeded: true, found: valuesBefore },
       calledAtMs: readAtMs,
@@ -230,7 +230,7 @@ class WorkloadClient {
     const succeeded = outcome === 'unknown' ? undefined : outcome.response.succeeded;
     this.#recordWrites(outcome, puts);
     const currentValues = succeeded === false && outcome !== 'unknown' ? valuesOf(outcome.response) : undefined;
-    recorder.txns.push({
+    recorder.txnHistory.push({
       client: name,
       operation: {
         ...baseOperation,
@@ -255,18 +255,18 @@ class WorkloadClient {
     serializable: boolean,
     isPrefix = false,
   ): Promise<Map<string, string> | undefined> {
-    const { name, world, store, recorder, workload, session } = this.#dependencies;
+    const { name, world, store, recorder, workload, memberSession } = this.#dependencies;
     const keyBytes = encoder.encode(key);
     const range = isPrefix ? { key: keyBytes, rangeEnd: prefixEnd(keyBytes) } : { key: keyBytes };
     const calledAtMs = world.clock.monotonicMs();
-    const sessionBefore = session?.();
+    const sessionBefore = memberSession?.();
     const outcome = await this.#attempt(
       store.range({ ...range, serializable }, { deadlineMs: workload.deadlineMs }),
     );
     if (typeof outcome === 'string') return undefined;
     const { response } = outcome;
     const matchesKey = (otherKey: string) => (isPrefix ? otherKey.startsWith(key) : otherKey === key);
-    const isSameSession = sessionBefore !== undefined && session?.() === sessionBefore;
+    const isSameSession = sessionBefore !== undefined && memberSession?.() === sessionBefore;
     recorder.recordRead(name, matchesKey, response, isSameSession ? sessionBefore : undefined);
     const times = { calledAtMs, returnedAtMs: world.clock.monotonicMs() };
     if (!serializable) recorder.recordRevision(name, `read ${key}`, times, response.header, false);
@@ -329,7 +329,7 @@ export async function attemptCall<T>(recorder: Recorder, call: Promise<T>): Prom
     return { response };
   } catch (error) {
     if (!(error instanceof StoreError)) throw error;
-    if (error.mayHaveExecuted) recorder.unknown += 1;
+    if (error.mayHaveExecuted) recorder.unknownCount += 1;
     else recorder.refusedCount += 1;
     return error.mayHaveExecuted ? 'unknown' : 'refused';
   }

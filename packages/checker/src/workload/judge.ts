@@ -51,25 +51,25 @@ export function checkHistory(recorder: Recorder, bounds: LeaseBounds, options: C
       checkReads(recorder.reads, mergeEventHistory(recorder.watches, recorder.writes)),
     ) ??
     toFinding('leases', checkLeases(recorder.leases, bounds));
-  const searches = [
-    search(registerModel, recorder.registerHistory, options),
-    search(setModel, recorder.setHistory, options),
-    search(txnModel, recorder.txns, options),
+  const searchResults = [
+    checkModel(registerModel, recorder.registerHistory, options),
+    checkModel(setModel, recorder.setHistory, options),
+    checkModel(txnModel, recorder.txnHistory, options),
   ];
   // A counterexample explains a failure better than two revisions in the wrong order, so the order of
   // revisions is checked last.
   const finding =
-    searches.find((search) => search.finding !== undefined)?.finding ??
+    searchResults.find((result) => result.finding !== undefined)?.finding ??
     otherFinding ??
     toFinding('order of revisions', checkRevisions(recorder.revisions));
   return {
     finding,
-    undecided: searches.flatMap((search) => search.undecided),
-    configurations: searches.reduce((sum, search) => sum + search.configurations, 0),
+    undecided: searchResults.flatMap((result) => result.undecided),
+    configurations: searchResults.reduce((sum, result) => sum + result.configurations, 0),
   };
 }
 
-function search<State, Operation>(
+function checkModel<State, Operation>(
   model: Model<State, Operation>,
   history: readonly HistoryEntry<Operation>[],
   options: CheckOptions,

@@ -17,7 +17,7 @@ export interface LeaseClientDependencies {
   readonly ttlSeconds: number;
   readonly deadlineMs: number;
   /** Returns true when the client must stop. */
-  readonly stop: () => boolean;
+  readonly shouldStop: () => boolean;
 }
 
 /**
@@ -26,15 +26,15 @@ export interface LeaseClientDependencies {
  * regularly until it is gone.
  */
 export async function runLeaseClient(dependencies: LeaseClientDependencies): Promise<void> {
-  const { world, stop } = dependencies;
-  for (let leaseNumber = 0; !stop(); leaseNumber += 1) {
+  const { world, shouldStop } = dependencies;
+  for (let leaseNumber = 0; !shouldStop(); leaseNumber += 1) {
     await runOneLease(dependencies, leaseNumber);
     await world.timers.sleep(world.random.next() * pollMs);
   }
 }
 
 async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: number): Promise<void> {
-  const { name, world, store, recorder, prefix, ttlSeconds, deadlineMs, stop } = dependencies;
+  const { name, world, store, recorder, prefix, ttlSeconds, deadlineMs, shouldStop } = dependencies;
   const now = () => world.clock.monotonicMs();
   const id = BigInt(1 + world.random.int(2 ** 40));
   const options = { deadlineMs };
@@ -62,7 +62,7 @@ async function runOneLease(dependencies: LeaseClientDependencies, leaseNumber: n
   }
   let renewalsLeft = world.random.int(5);
   const shouldRevoke = world.random.next() < 0.3;
-  while (!stop() && lease.goneAtMs === undefined) {
+  while (!shouldStop() && lease.goneAtMs === undefined) {
     await world.timers.sleep(pollMs);
     const calledAtMs = now();
     const readResult = await attemptCall(recorder, store.range({ key }, options));

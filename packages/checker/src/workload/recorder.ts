@@ -21,7 +21,7 @@ const decoder = new TextDecoder();
 export class Recorder {
   readonly registerHistory: HistoryEntry<RegisterOperation>[] = [];
   readonly setHistory: HistoryEntry<SetOperation>[] = [];
-  readonly txns: HistoryEntry<TxnOperation>[] = [];
+  readonly txnHistory: HistoryEntry<TxnOperation>[] = [];
   readonly revisions: RevisionEntry[] = [];
   readonly writes: AcknowledgedWrite[] = [];
   readonly reads: RevisionRead[] = [];
@@ -32,11 +32,11 @@ export class Recorder {
   /** The first violation that a client recognized without the rest of the history. */
   violation: { readonly property: string; readonly message: string } | undefined;
   /**
-   * How many calls completed, may have been executed without a response (`unknown`), or were certainly
+   * How many calls completed, may have been executed without a response (`unknownCount`), or were certainly
    * not executed (`refusedCount`).
    */
   completedCount = 0;
-  unknown = 0;
+  unknownCount = 0;
   refusedCount = 0;
   readonly #monotonicReads = new MonotonicReads();
 

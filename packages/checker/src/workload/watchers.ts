@@ -14,27 +14,27 @@ export interface WatcherDependencies {
   readonly world: World;
   readonly store: Store;
   readonly recorder: Recorder;
-  /** All keys of the workload begin with `prefix`. This client watches those that begin with `watched`. */
+  /** All keys of the workload begin with `prefix`. This client watches those that begin with `watchedPrefix`. */
   readonly prefix: string;
-  readonly watched: string;
+  readonly watchedPrefix: string;
   readonly startRevision: number;
   /**
    * If set, the watcher disconnects after a random time up to this limit, and later resumes where it stopped.
    */
   readonly disconnectAfterMsMax?: number;
-  readonly stop: AbortSignal;
+  readonly stopSignal: AbortSignal;
 }
 
 /** Watches until it is stopped, and records all events. */
 export async function runWatcher(dependencies: WatcherDependencies): Promise<void> {
-  const { name, world, recorder, stop } = dependencies;
+  const { name, world, recorder, stopSignal } = dependencies;
   let record = startRecord(
     dependencies,
     name,
     dependencies.startRevision,
-    dependencies.watched === dependencies.prefix,
+    dependencies.watchedPrefix === dependencies.prefix,
   );
-  for (let turn = 1; !stop.aborted; turn += 1) {
+  for (let attempt = 1; !stopSignal.aborted; attempt += 1) {
     const outcome = await watchOnce(dependencies, record);
     if (outcome === 'left') {
       await world.timers.sleep(world.random.next() * 200);
@@ -52,17 +52,17 @@ export async function runWatcher(dependencies: WatcherDependencies): Promise<voi
       return;
     }
     record.compactRevision = outcome.compactRevision;
-    record = startRecord(dependencies, `${name} (${turn})`, outcome.compactRevision, false);
+    record = startRecord(dependencies, `${name} (${attempt})`, outcome.compactRevision, false);
   }
 }
 
 function startRecord(
-  { recorder, watched }: WatcherDependencies,
+  { recorder, watchedPrefix }: WatcherDependencies,
   name: string,
   startRevision: number,
   coversAllKeys: boolean,
 ): WatchRecord {
-  const matchesKey = (key: string) => key.startsWith(watched);
+  const matchesKey = (key: string) => key.startsWith(watchedPrefix);
   const record = new WatchRecord({ name, startRevision, coversAllKeys, matchesKey });
   recorder.watches.push(record);
   return record;
@@ -75,12 +75,12 @@ function startRecord(
 type WatchOutcome = 'left' | 'stopped' | { readonly compactRevision: number };
 
 async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord): Promise<WatchOutcome> {
-  const { world, store, watched, disconnectAfterMsMax, stop, recorder, name } = dependencies;
-  const key = encoder.encode(watched);
+  const { world, store, watchedPrefix, disconnectAfterMsMax, stopSignal, recorder, name } = dependencies;
+  const key = encoder.encode(watchedPrefix);
   const abortController = new AbortController();
   const onStop = () => abortController.abort();
-  stop.addEventListener('abort', onStop, { once: true });
-  const timer =
+  stopSignal.addEventListener('abort', onStop, { once: true });
+  const disconnectTimer =
     disconnectAfterMsMax === undefined
       ? undefined
       : world.timers.setTimeout(() => abortController.abort(), world.random.next() * disconnectAfterMsMax);
@@ -105,10 +105,10 @@ async function watchOnce(dependencies: WatcherDependencies, record: WatchRecord)
     if (error.code === 'compacted') return { compactRevision: error.compactRevision ?? 0 };
     if (!abortController.signal.aborted) recorder.recordViolation('watch', `${name} ended: ${error.message}`);
   } finally {
-    timer?.cancel();
-    stop.removeEventListener('abort', onStop);
+    disconnectTimer?.cancel();
+    stopSignal.removeEventListener('abort', onStop);
   }
-  return stop.aborted ? 'stopped' : 'left';
+  return stopSignal.aborted ? 'stopped' : 'left';
 }
 
 export interface CompactorDependencies {
@@ -120,17 +120,17 @@ export interface CompactorDependencies {
   readonly everyMs: number;
   /** Number of revisions that a compaction keeps. */
   readonly retainedRevisions: number;
-  readonly stop: () => boolean;
+  readonly shouldStop: () => boolean;
 }
 
 /** Compacts the store at intervals, then reads at the oldest revision that must still exist. */
 export async function runCompactor(dependencies: CompactorDependencies): Promise<void> {
-  const { name, world, store, recorder, prefix, everyMs, retainedRevisions, stop } = dependencies;
+  const { name, world, store, recorder, prefix, everyMs, retainedRevisions, shouldStop } = dependencies;
   const key = encoder.encode(prefix);
   const range = { key, rangeEnd: prefixEnd(key) };
-  while (!stop()) {
+  while (!shouldStop()) {
     await world.timers.sleep(everyMs * (0.5 + world.random.next()));
-    if (stop()) return;
+    if (shouldStop()) return;
     try {
       const { header } = await store.range({ key, countOnly: true }, { deadlineMs: 3_000 });
       const revision = header.revision - retainedRevisions;

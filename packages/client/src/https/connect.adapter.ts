@@ -30,10 +30,10 @@ export async function connectKubeconfig(
   const context = await readKubeconfig(world.disk, path);
   const { server, caPem, token, tokenFile } = context;
   const tls = { ca: caPem, cert: context.certPem, key: context.keyPem };
-  let warnedMs = Number.NEGATIVE_INFINITY;
+  let warnedAtMs = Number.NEGATIVE_INFINITY;
   const warn = (problem: string) => {
-    if (world.clock.monotonicMs() - warnedMs < warningIntervalMs) return;
-    warnedMs = world.clock.monotonicMs();
+    if (world.clock.monotonicMs() - warnedAtMs < warningIntervalMs) return;
+    warnedAtMs = world.clock.monotonicMs();
     log.warn({ server, kubeconfig: path }, problem);
   };
   let readToken: (() => Promise<string>) | undefined;
@@ -51,7 +51,7 @@ export async function connectKubeconfig(
   const transport = httpsTransport({
     url: server,
     userAgent,
-    tls: { ...tls, ...serverIdentity(context.serverName), rejectUnauthorized: !context.skipsVerification },
+    tls: { ...tls, ...serverNameOptions(context.serverName), rejectUnauthorized: !context.skipsVerification },
     token: readToken,
     toConnectionError: (error, wasSent) => {
       const message = `the apiserver cannot be reached: ${error.message}`;
@@ -101,7 +101,7 @@ async function createTokenReader({ disk, clock }: World, path: string, warn: (pr
 }
 
 /** An IP address is checked against the certificate, but must not be sent as the TLS server name. */
-function serverIdentity(name: string | undefined): Pick<RequestOptions, 'servername' | 'agent'> {
+function serverNameOptions(name: string | undefined): Pick<RequestOptions, 'servername' | 'agent'> {
   if (name === undefined || isIP(name) === 0) return { servername: name };
   // The global agent would reuse connections that were verified for another name.
   const agent = new Agent({

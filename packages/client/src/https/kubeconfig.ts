@@ -23,7 +23,7 @@ const credentialsHint = 'give the user a client certificate, a token or a tokenF
  * Unsupported kubeconfig fields, each with a hint for the user. They change the client's identity or its
  * route to the server, so they cause an error instead of being ignored.
  */
-const unsupported: Readonly<Record<string, string>> = {
+const unsupportedFieldHints: Readonly<Record<string, string>> = {
   exec: `plugins for credentials are not run; ${credentialsHint}`,
   'auth-provider': credentialsHint,
   username: credentialsHint,
@@ -47,24 +47,24 @@ export async function readKubeconfig(disk: Pick<Disk, 'readFile'>, path: string)
 async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): Promise<KubeconfigContext> {
   const config = parseFirstDocument(await readUserFile(disk, path));
   if (!isObject(config)) throw configError('this is not a kubeconfig');
-  const contextName = textOf(config, 'current-context');
+  const contextName = stringField(config, 'current-context');
   if (contextName === undefined)
     throw configError("it has no current-context; 'kubectl config use-context' sets it");
   const context = findNamedEntry(config, 'context', contextName);
-  const cluster = findNamedEntry(config, 'cluster', textOf(context, 'cluster') ?? '');
-  const userName = textOf(context, 'user');
+  const cluster = findNamedEntry(config, 'cluster', stringField(context, 'cluster') ?? '');
+  const userName = stringField(context, 'user');
   const user = userName === undefined ? {} : findNamedEntry(config, 'user', userName);
-  for (const [field, hint] of Object.entries(unsupported))
+  for (const [field, hint] of Object.entries(unsupportedFieldHints))
     if (user[field] || cluster[field]) throw configError(`"${field}" is not supported: ${hint}`);
-  const server = textOf(cluster, 'server') ?? '';
+  const server = stringField(cluster, 'server') ?? '';
   if (!server.startsWith('https://') || !URL.canParse(server))
     throw configError('the server of the cluster must be a URL like https://127.0.0.1:6443');
   const resolvePathField = (fields: Fields, name: string) => {
-    const filePath = textOf(fields, name);
+    const filePath = stringField(fields, name);
     return filePath === undefined ? undefined : resolve(dirname(path), filePath);
   };
   const readPem = async (fields: Fields, name: string) => {
-    const base64Data = textOf(fields, `${name}-data`);
+    const base64Data = stringField(fields, `${name}-data`);
     const filePath = resolvePathField(fields, name);
     const pem = base64Data === undefined ? filePath && (await readPemFile(disk, filePath)) : decodeBase64(base64Data);
     if (pem !== undefined && !pem.includes('-----BEGIN '))
@@ -76,12 +76,12 @@ async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): P
     throw configError('the user needs both "client-certificate" and "client-key"');
   return {
     server: server.replace(/\/+$/, ''),
-    serverName: textOf(cluster, 'tls-server-name'),
+    serverName: stringField(cluster, 'tls-server-name'),
     skipsVerification: cluster['insecure-skip-tls-verify'] === true,
     caPem: await readPem(cluster, 'certificate-authority'),
     certPem,
     keyPem,
-    token: textOf(user, 'token'),
+    token: stringField(user, 'token'),
     tokenFile: resolvePathField(user, 'tokenFile'),
   };
 }
@@ -89,7 +89,7 @@ async function readCurrentContext(disk: Pick<Disk, 'readFile'>, path: string): P
 const configError = (reason: string) => new UserFileError({}, reason);
 const decodeBase64 = (base64: string) => Buffer.from(base64, 'base64').toString();
 
-function textOf(fields: Fields, name: string): string | undefined {
+function stringField(fields: Fields, name: string): string | undefined {
   const value = fields[name] ?? '';
   if (typeof value !== 'string') throw configError(`"${name}" must be a text`);
   return value === '' ? undefined : value;

@@ -39,7 +39,7 @@ export async function serveGateway(options: GatewayOptions): Promise<{ url: stri
   server.keepAliveTimeout = idleTimeoutMs;
   await once(server.listen(0, '127.0.0.1'), 'listening');
   serveHttpSafely(server, {
-    request: (request, response) => serve(options, request, response),
+    request: (request, response) => forwardRequest(options, request, response),
     upgrade: (_request, socket) => refuseUpgrade(socket, 501),
     onError: (error) => options.log.warn({ error }, 'a request of the program could not be answered'),
   });
@@ -51,7 +51,7 @@ export async function serveGateway(options: GatewayOptions): Promise<{ url: stri
   };
 }
 
-async function serve(
+async function forwardRequest(
   { transport, token }: GatewayOptions,
   httpRequest: IncomingMessage,
   response: ServerResponse,

@@ -8,7 +8,7 @@ import { InferredTraces } from './inferred-traces.js';
 import { ObservedLease, type ObservedLeaseOptions } from './observed-lease.js';
 
 /** A program that fails at its start usually does so within this time. */
-const settleMs = 1_000;
+const startupGraceMs = 1_000;
 /** A custom program that makes no request counts as ready after this time. */
 const readyWithoutRequestsMs = 5_000;
 /** The number of output lines kept to explain the program's exit, and the maximum length of each. */
@@ -115,7 +115,7 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
     onOutput,
   });
   if (child.pid > 0) log.info({ program: name, pid: child.pid }, 'the program has started');
-  const startedMs = world.clock.monotonicMs();
+  const startedAtMs = world.clock.monotonicMs();
   let [isStopping, wasReady] = [false, false];
   let failure: string | undefined;
   const failed = new Promise<Error>((resolve) => {
@@ -135,8 +135,8 @@ export async function hostProgram(options: HostOptions): Promise<HostedProgram> 
     failed,
     role: () => lease.role,
     ready: () => {
-      const ageMs = world.clock.monotonicMs() - startedMs;
-      if (isStopping || failure !== undefined || ageMs < settleMs) return false;
+      const ageMs = world.clock.monotonicMs() - startedAtMs;
+      if (isStopping || failure !== undefined || ageMs < startupGraceMs) return false;
       wasReady = calls.anySucceeded || (mayMakeNoRequests && !calls.anySent && ageMs >= readyWithoutRequestsMs) || wasReady;
       return wasReady;
     },

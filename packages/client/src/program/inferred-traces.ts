@@ -72,10 +72,10 @@ export class InferredTraces {
     if (method === 'GET' || this.#changes.size === 0) return undefined;
     const [, namespace, resource, name] = apiPathPattern.exec(path) ?? [];
     const key = `${resource} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
-    const sinceMs = this.#clock.monotonicMs() - reactionWindowMs;
+    const windowStartMs = this.#clock.monotonicMs() - reactionWindowMs;
     const [latestChange] = [key, ...(decoder.decode(body).match(uidPattern) ?? [])]
       .flatMap((reference) => this.#changes.get(reference) ?? [])
-      .filter(({ atMs }) => atMs >= sinceMs)
+      .filter(({ atMs }) => atMs >= windowStartMs)
       .sort((a, b) => b.atMs - a.atMs);
     const change = this.#changes.get(key);
     if (change !== undefined && path.endsWith('/status')) change.awaitsEcho = true;

@@ -48,7 +48,7 @@ export function relayPlan(architecture: Architecture): Uint8Array {
   plan.tryCall('prctl', PR.SET_NAME, relayName);
   const ownNamespace = open(plan, '/proc/self/ns/net', O.RDONLY);
   const outputBuffer = plan.call('create a buffer', 'memfd_create', relayName, 0);
-  const send = (address: number, bytes: Value) =>
+  const appendOutput = (address: number, bytes: Value) =>
     exitOnShortTransfer(plan, plan.tryCall('write', outputBuffer, address, bytes), bytes);
   plan.loop(() => {
     receiveOrExit(plan, header, headerBytes);
@@ -61,12 +61,12 @@ export function relayPlan(architecture: Architecture): Uint8Array {
       plan.loop((breakLoop) => {
         plan.when(status, 'failed', breakLoop);
         plan.set(status, plan.tryCall('recvfrom', socket, buffer, bufferBytes, MSG.DONTWAIT));
-        plan.when(status, 'positive', () => send(buffer, status));
+        plan.when(status, 'positive', () => appendOutput(buffer, status));
       });
       plan.whenEqual(status, -errno.AGAIN, () => plan.set(status, 0));
       plan.tryCall('close', socket);
     });
-    send(endMessage, endMessageBytes);
+    appendOutput(endMessage, endMessageBytes);
     // Buffer the output until no request is pending, because waking Node.js costs more than producing a
     // response.
     const nextRequest = plan.tryCall('recvfrom', 0, header, 1, MSG.PEEK | MSG.DONTWAIT);
@@ -110,7 +110,7 @@ function flush(plan: Plan, file: Variable): void {
   rewind();
 }
 
-function exitOnShortTransfer(plan: Plan, transferred: Variable, expectedBytes: Value): void {
-  const missingBytes = plan.compute('add', expectedBytes, plan.compute('multiply', transferred, -1));
+function exitOnShortTransfer(plan: Plan, transferredBytes: Variable, expectedBytes: Value): void {
+  const missingBytes = plan.compute('add', expectedBytes, plan.compute('multiply', transferredBytes, -1));
   plan.when(missingBytes, 'nonzero', () => plan.exit(0));
 }

@@ -71,11 +71,11 @@ const maskOf = (bits: readonly number[]) => bits.reduce((mask, bit) => mask | (1
  * Requests open TCP sockets. The legacy request type TCPDIAG_GETSOCK covers both IP families in one pass over
  * the kernel's hash table, and that pass is most of the cost.
  */
-export function tcpSocketsRequest(which: 'all' | 'listening'): Buffer {
+export function tcpSocketsRequest(scope: 'all' | 'listening'): Buffer {
   const body = Buffer.alloc(60);
   body[3] = maskOf([INET_DIAG_INFO - 1]);
   const states = [TCP.ESTABLISHED, TCP.SYN_SENT, TCP.FIN_WAIT1, TCP.FIN_WAIT2, TCP.CLOSE_WAIT, TCP.LISTEN];
-  body.writeUInt32LE(maskOf(which === 'all' ? states : [TCP.LISTEN]), 52);
+  body.writeUInt32LE(maskOf(scope === 'all' ? states : [TCP.LISTEN]), 52);
   return netlinkMessage(TCPDIAG_GETSOCK, NLM_F.REQUEST | NLM_F.DUMP, body);
 }
 

@@ -25,7 +25,7 @@ interface PendingRequest {
 export class SocketTable {
   readonly #pendingRequests: PendingRequest[] = [];
   #relay: ChildProcess | undefined;
-  #unparsed: Buffer = Buffer.alloc(0);
+  #unparsedBytes: Buffer = Buffer.alloc(0);
 
   /**
    * Lists the sockets that match a sock_diag request. `namespacePath` is a file such as `/proc/PID/ns/net`.
@@ -60,7 +60,7 @@ export class SocketTable {
     this.#relay?.stdin?.destroy();
     this.#relay?.stdout?.destroy();
     this.#relay = undefined;
-    this.#unparsed = Buffer.alloc(0);
+    this.#unparsedBytes = Buffer.alloc(0);
     for (const { reject } of this.#pendingRequests.splice(0)) reject(reason);
   }
 
@@ -98,13 +98,13 @@ export class SocketTable {
   }
 
   #parse(chunk: Buffer): void {
-    let remainingBytes = this.#unparsed.length === 0 ? chunk : Buffer.concat([this.#unparsed, chunk]);
+    let remainingBytes = this.#unparsedBytes.length === 0 ? chunk : Buffer.concat([this.#unparsedBytes, chunk]);
     while (remainingBytes.length >= netlinkHeaderBytes && remainingBytes.length >= remainingBytes.readUInt32LE(0)) {
       const length = remainingBytes.readUInt32LE(0);
       this.#handleMessage(remainingBytes.readUInt16LE(4), remainingBytes.subarray(netlinkHeaderBytes, length));
       remainingBytes = remainingBytes.subarray(length);
     }
-    this.#unparsed = remainingBytes;
+    this.#unparsedBytes = remainingBytes;
   }
 
   #handleMessage(type: number, body: Buffer): void {

@@ -40,18 +40,18 @@ export async function openCache(
   for (const name of [...entryKinds, 'runs']) await disk.makeDirectory(`${root}/${name}`);
   const { binding, lock } = await beginRun(disk, { root, bytesMax });
   const { scratch } = binding;
-  const trim = async (): Promise<void> => {
+  const trimCache = async (): Promise<void> => {
     await evict(binding);
     for (const entry of await readdir(scratch, { withFileTypes: true }))
       if (entry.isDirectory()) await removeFolder(`${scratch}/${entry.name}`);
   };
-  await trim().catch(async (error) => {
+  await trimCache().catch(async (error) => {
     await lock.release();
     throw error;
   });
   const close = async (): Promise<string | undefined> => {
     try {
-      await trim();
+      await trimCache();
       return await readFile(`${scratch}/${warningFile}`, 'utf8').catch(ignoreMissing);
     } finally {
       await lock.release();

@@ -122,7 +122,7 @@ export function openChannel(
     },
     stream: async (method) => {
       await ensureConnected(connectTimeoutMs);
-      return streamOf(
+      return wrapDuplexStream(
         client.makeBidiStreamRequest(
           method.path,
           (value) => method.request.encode(value),
@@ -184,7 +184,7 @@ function createCredentials(host: string, security: ChannelSecurity) {
   });
 }
 
-function streamOf<RequestInput, Response>(
+function wrapDuplexStream<RequestInput, Response>(
   call: ClientDuplexStream<RequestInput, Response>,
 ): GrpcStream<RequestInput, Response> {
   const status = new Promise<StatusObject>((resolve) => call.on('status', resolve));

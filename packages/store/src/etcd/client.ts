@@ -72,7 +72,7 @@ interface RetryOptions extends StoreCallOptions {
 class EtcdStore implements Store {
   readonly #world: EtcdContext['world'];
   readonly #endpoints: Endpoints;
-  readonly #watches = new Map<EtcdWatch, Endpoint | undefined>();
+  readonly #endpointsByWatch = new Map<EtcdWatch, Endpoint | undefined>();
   #closed = false;
 
   constructor(world: EtcdContext['world'], options: EtcdOptions) {
@@ -82,7 +82,7 @@ class EtcdStore implements Store {
       // Reconnects the watches of an unresponsive member to another member immediately. Keep-alives would
       // detect the hang only later.
       onHung: (endpoint) => {
-        for (const [watch, watchEndpoint] of [...this.#watches]) if (watchEndpoint === endpoint) watch.reconnect();
+        for (const [watch, watchEndpoint] of [...this.#endpointsByWatch]) if (watchEndpoint === endpoint) watch.reconnect();
       },
     });
   }
@@ -110,7 +110,7 @@ class EtcdStore implements Store {
     const watch: EtcdWatch = new EtcdWatch(this.#world, request, {
       open: async () => {
         const endpoint = this.#endpoints.current();
-        this.#watches.set(watch, endpoint);
+        this.#endpointsByWatch.set(watch, endpoint);
         const version = async () => {
           const callOptions = { deadlineMs: firstAttemptTimeoutMs, requireLeader: false };
           return (await endpoint.channel.unary(maintenanceMethods.status, {}, callOptions)).version;
@@ -118,12 +118,12 @@ class EtcdStore implements Store {
         const progress = new ProgressCheck({ version, range: (rangeRequest) => this.range(rangeRequest) }, request);
         return { stream: await endpoint.channel.stream(watchMethod), progress };
       },
-      onFailure: () => this.#endpoints.failOverFrom(this.#watches.get(watch)),
-      onClose: () => this.#watches.delete(watch),
+      onFailure: () => this.#endpoints.failOverFrom(this.#endpointsByWatch.get(watch)),
+      onClose: () => this.#endpointsByWatch.delete(watch),
       signal: options?.signal,
     });
     if (this.#closed) watch.close();
-    else this.#watches.set(watch, undefined);
+    else this.#endpointsByWatch.set(watch, undefined);
     return watch;
   }
 
@@ -178,7 +178,7 @@ class EtcdStore implements Store {
 
   async close(): Promise<void> {
     this.#closed = true;
-    for (const watch of [...this.#watches.keys()]) watch.close();
+    for (const watch of [...this.#endpointsByWatch.keys()]) watch.close();
     this.#endpoints.close();
   }
 
@@ -202,13 +202,13 @@ class EtcdStore implements Store {
     const { write, signal, requireLeader = true } = options;
     const deadlineAtMs = clock.monotonicMs() + (options.deadlineMs ?? deadlineMsDefault);
     let delayMs = retryDelayMinMs;
-    let tryMs = firstAttemptTimeoutMs;
+    let attemptTimeoutMs = firstAttemptTimeoutMs;
     let previousError: StoreError | undefined;
     for (;;) {
       const endpoint = this.#endpoints.current();
       const remainingMs = deadlineAtMs - clock.monotonicMs();
-      const deadlineMs = Math.max(1, write ? remainingMs : Math.min(remainingMs, tryMs));
-      const endRequest = endpoint.silence.trackRequest(clock.monotonicMs());
+      const deadlineMs = Math.max(1, write ? remainingMs : Math.min(remainingMs, attemptTimeoutMs));
+      const endRequest = endpoint.responseMonitor.trackRequest(clock.monotonicMs());
       try {
         const response = await attempt(endpoint.channel, { deadlineMs, signal, requireLeader });
         endRequest(clock.monotonicMs());
@@ -231,7 +231,7 @@ class EtcdStore implements Store {
             : failure;
         if (clock.monotonicMs() + delayMs >= deadlineAtMs) throw deadlineError(errorToReport);
         previousError = errorToReport;
-        if (isHung) tryMs *= 2;
+        if (isHung) attemptTimeoutMs *= 2;
       }
       await timers.sleep(delayMs * (0.5 + random.next() / 2));
       delayMs = Math.min(retryDelayMaxMs, delayMs * 2);

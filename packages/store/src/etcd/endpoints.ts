@@ -9,7 +9,7 @@ const responseTimeoutMs = 2_000;
 export interface Endpoint {
   readonly channel: GrpcChannel;
   /** Tracks how long the member has left requests unanswered. */
-  readonly silence: ResponseMonitor;
+  readonly responseMonitor: ResponseMonitor;
 }
 
 /**
@@ -37,7 +37,7 @@ export class Endpoints {
     this.#onHung = options.onHung;
     this.#endpoints = options.endpoints.map((address) => ({
       channel: openChannel(world, address, options),
-      silence: new ResponseMonitor(),
+      responseMonitor: new ResponseMonitor(),
     }));
     this.#currentIndex = world.random.int(this.#endpoints.length);
   }
@@ -45,7 +45,7 @@ export class Endpoints {
   /** Returns the member to use, after failing over if the selected member has stopped responding. */
   current(): Endpoint {
     const endpoint = this.#selectedEndpoint();
-    if (!endpoint.silence.isUnresponsive(this.#world.clock.monotonicMs(), responseTimeoutMs)) return endpoint;
+    if (!endpoint.responseMonitor.isUnresponsive(this.#world.clock.monotonicMs(), responseTimeoutMs)) return endpoint;
     this.reportHung(endpoint);
     return this.#selectedEndpoint();
   }

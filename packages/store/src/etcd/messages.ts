@@ -16,7 +16,7 @@ import {
   message,
   optionalBytes,
   text,
-  wholeId,
+  exactId,
 } from '@kubelab/wire/protobuf';
 import { invalidArgument } from '../errors.js';
 
@@ -182,10 +182,10 @@ const watchCreateRequest = message({
   progressNotify: bool(4),
   filters: enumList(5, ['noPut', 'noDelete']),
   prevKv: bool(6),
-  watchId: wholeId(7),
+  watchId: exactId(7),
   fragment: bool(8),
 });
-const watchCancelRequest = message({ watchId: wholeId(1) });
+const watchCancelRequest = message({ watchId: exactId(1) });
 export const watchRequest = message({
   create: packedReader(1, () => watchCreateRequest),
   cancel: packedReader(2, () => watchCancelRequest),
@@ -193,7 +193,7 @@ export const watchRequest = message({
 });
 export const watchResponse = message({
   header: headerField(),
-  watchId: wholeId(2),
+  watchId: exactId(2),
   created: bool(3),
   canceled: bool(4),
   compactRevision: int(5),

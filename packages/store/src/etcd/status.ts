@@ -35,7 +35,7 @@ interface EtcdError {
   readonly texts: readonly [string, ...string[]];
 }
 
-const table: Readonly<Record<StoreErrorCode, EtcdError>> = {
+const etcdErrors: Readonly<Record<StoreErrorCode, EtcdError>> = {
   compacted: { grpcCode: 'outOfRange', texts: ['mvcc: required revision has been compacted'] },
   futureRevision: { grpcCode: 'outOfRange', texts: ['mvcc: required revision is a future revision'] },
   tooManyOperations: { grpcCode: 'invalidArgument', texts: ['too many operations in txn request'] },
@@ -114,11 +114,11 @@ const table: Readonly<Record<StoreErrorCode, EtcdError>> = {
 const messagePrefix = 'etcdserver: ';
 
 const storeCodesByMessage = new Map<string, StoreErrorCode>();
-for (const [code, { texts }] of Object.entries(table))
+for (const [code, { texts }] of Object.entries(etcdErrors))
   for (const text of texts) if (isStoreErrorCode(code)) storeCodesByMessage.set(`${messagePrefix}${text}`, code);
 
 function isStoreErrorCode(code: string): code is StoreErrorCode {
-  return Object.hasOwn(table, code);
+  return Object.hasOwn(etcdErrors, code);
 }
 
 export interface GrpcStatus {
@@ -131,8 +131,8 @@ export interface GrpcStatus {
  * get are removed. Only invalidArgument keeps its text.
  */
 export function toGrpcStatus(error: unknown): GrpcStatus {
-  if (!(error instanceof StoreError)) return { code: grpcCodes.internal, details: textOf(error) };
-  const { grpcCode, texts } = table[error.code];
+  if (!(error instanceof StoreError)) return { code: grpcCodes.internal, details: errorMessage(error) };
+  const { grpcCode, texts } = etcdErrors[error.code];
   const isKnownText = storeCodesByMessage.get(error.message) === error.code;
   const details = isKnownText || error.code === 'invalidArgument' ? error.message : `${messagePrefix}${texts[0]}`;
   return { code: grpcCodes[grpcCode], details };
@@ -140,11 +140,11 @@ export function toGrpcStatus(error: unknown): GrpcStatus {
 
 /** The error as Go's gRPC prints it, which etcd uses as the cancel_reason of a watch. */
 export function grpcErrorText(error: StoreError): string {
-  const { grpcCode } = table[error.code];
+  const { grpcCode } = etcdErrors[error.code];
   return `rpc error: code = ${grpcCode.charAt(0).toUpperCase()}${grpcCode.slice(1)} desc = ${toGrpcStatus(error).details}`;
 }
 
-function textOf(error: unknown): string {
+function errorMessage(error: unknown): string {
   return messageOf(error);
 }
 
@@ -158,15 +158,15 @@ const neverSentPattern =
  */
 export function fromGrpcStatus(status: GrpcStatus, options: { readonly write: boolean }): StoreError {
   const knownCode = storeCodesByMessage.get(status.details);
-  const unsent =
+  const wasNotExecuted =
     (status.code === grpcCodes.unavailable && neverSentPattern.test(status.details)) ||
     status.details === `${messagePrefix}rpc not supported for learner`;
   const code = knownCode ?? toStoreCode(status.code);
   const isOutcomeUnknown = code === 'unavailable' || code === 'timeout' || code === 'answerTooLarge';
-  const retryable = unsent || code === 'noLeader' || code === 'tooManyRequests';
+  const retryable = wasNotExecuted || code === 'noLeader' || code === 'tooManyRequests';
   return new StoreError(code, status.details, {
     retryable,
-    mayHaveExecuted: options.write && isOutcomeUnknown && !unsent,
+    mayHaveExecuted: options.write && isOutcomeUnknown && !wasNotExecuted,
   });
 }
 

@@ -45,7 +45,7 @@ export class EtcdWatch implements StoreWatch {
   /** Number of events of `#nextRevision` that were already delivered as fragments. */
   #partialEventCount = 0;
   /** Number of already delivered events that the current stream will send again. */
-  #skip = 0;
+  #eventsToSkip = 0;
   #stream: Stream | undefined;
   /** The server has created the watch. Progress requests are held back until then. */
   #isWatchCreated = false;
@@ -125,7 +125,7 @@ export class EtcdWatch implements StoreWatch {
   }
 
   #handleCreated(header: ResponseHeader): WatchResponse | undefined {
-    this.#skip = this.#partialEventCount;
+    this.#eventsToSkip = this.#partialEventCount;
     this.#isWatchCreated = true;
     if (this.#hasPendingProgressRequest) this.requestProgress();
     this.#hasPendingProgressRequest = false;
@@ -135,8 +135,8 @@ export class EtcdWatch implements StoreWatch {
   }
 
   #handleEvents(response: Message<typeof m.watchResponse>, progress: ProgressCheck): WatchResponse {
-    const events = response.events.slice(this.#skip).map(toEvent);
-    this.#skip = Math.max(0, this.#skip - response.events.length);
+    const events = response.events.slice(this.#eventsToSkip).map(toEvent);
+    this.#eventsToSkip = Math.max(0, this.#eventsToSkip - response.events.length);
     progress.recordDelivered(events);
     this.#advanceResumePoint(response, events.length);
     // The header from etcd has the store's current revision. A lagging watch has only reached the revision of

@@ -29,7 +29,7 @@ export type ConnectionRecord = MessageRecord & { readonly connection: Connection
  * caller's monotonic clock.
  */
 export class ConnectionJoiner {
-  readonly #pendingHops = new Map<string, { readonly record: HopRecord; readonly sinceMs: number }>();
+  readonly #pendingHops = new Map<string, { readonly record: HopRecord; readonly receivedAtMs: number }>();
   readonly #hopsByUpstream = new Map<string, Hop>();
   /** The most recently reported connection that contains each hop. */
   readonly #connectionsByHopId = new Map<string, Connection>();
@@ -44,8 +44,8 @@ export class ConnectionJoiner {
     const { hop, source } = record;
     if (source !== undefined) this.#addQuery(record, source);
     if (hop === undefined) return false;
-    const sinceMs = (hop.outcome === 'open' ? this.#pendingHops.get(hop.id)?.sinceMs : undefined) ?? nowMs;
-    setBounded(this.#pendingHops, hop.id, { record: { ...record, hop }, sinceMs });
+    const receivedAtMs = (hop.outcome === 'open' ? this.#pendingHops.get(hop.id)?.receivedAtMs : undefined) ?? nowMs;
+    setBounded(this.#pendingHops, hop.id, { record: { ...record, hop }, receivedAtMs });
     for (const socket of [hop.upstream ?? [], hop.abandoned ?? []].flat())
       setBounded(this.#hopsByUpstream, socket, hop);
     return true;
@@ -57,12 +57,12 @@ export class ConnectionJoiner {
   take(nowMs: number): ConnectionRecord[] {
     const completedRecords: ConnectionRecord[] = [];
     for (const role of roleOrder)
-      for (const [id, { record, sinceMs }] of this.#pendingHops) {
-        if (record.hop.role !== role || nowMs - sinceMs < settleMs) continue;
+      for (const [id, { record, receivedAtMs }] of this.#pendingHops) {
+        if (record.hop.role !== role || nowMs - receivedAtMs < settleMs) continue;
         const { hop, ...message } = record;
         const hops = this.#hopsUpTo(hop);
         if ((hasNextHop(hop) && hop.upstream !== undefined) || hops[0].isRelayed === true)
-          if (nowMs - sinceMs < neighbourWaitMs) continue;
+          if (nowMs - receivedAtMs < neighbourWaitMs) continue;
         this.#pendingHops.delete(id);
         const connection = this.#buildConnection(hops);
         if (connection === undefined) continue;
@@ -141,8 +141,8 @@ export class ConnectionJoiner {
 
 /** Returns `local` for a process on the node, whose source address equals its destination address. */
 function clientHostOf({ source, destination }: Hop): string {
-  const [sourceHost = '', to] = [source, destination].map((socket) => socket.replace(/:\d+$/, ''));
-  return sourceHost === to ? 'local' : sourceHost;
+  const [sourceHost = '', destinationHost] = [source, destination].map((socket) => socket.replace(/:\d+$/, ''));
+  return sourceHost === destinationHost ? 'local' : sourceHost;
 }
 
 function setBounded<T>(map: Map<string, T>, key: string, value: T): void {

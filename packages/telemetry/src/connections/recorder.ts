@@ -53,7 +53,7 @@ export function socketText({ address, port }: { readonly address: string; readon
  */
 export class HopRecorder {
   readonly #options: HopRecorderOptions;
-  readonly #skipped = new Map<string, number>();
+  readonly #skippedByService = new Map<string, number>();
   #currentSecond = 0;
   #countThisSecond = 0;
   #failureCounts = { second: 0, denied: 0, failed: 0 };
@@ -77,19 +77,19 @@ export class HopRecorder {
     const unwatchedMax = second < this.#loadUntilSecond ? perSecondMax.underLoad : perSecondMax.unwatched;
     const sequence = this.#countThisSecond;
     const createHeader = (skipped: number): HopHeader => {
-      this.#skipped.delete(service);
+      this.#skippedByService.delete(service);
       const id = hashOf(`${sequence} ${second} ${this.#options.telemetry.instance}`);
       return { id, skipped, service, startMs: nowMs, ...describe() };
     };
-    const skipped = this.#skipped.get(service) ?? 0;
+    const skipped = this.#skippedByService.get(service) ?? 0;
     const hasWatcher = isWatched(this.#options);
     if (sequence <= (hasWatcher ? perSecondMax.watched : unwatchedMax))
       return new HopTrace(this.#options, nowMs, () => createHeader(skipped));
-    if (this.#skipped.size >= servicesMax) this.#skipped.clear();
-    this.#skipped.set(service, skipped + 1);
+    if (this.#skippedByService.size >= servicesMax) this.#skippedByService.clear();
+    this.#skippedByService.set(service, skipped + 1);
     if (hasWatcher) return undefined;
     return new HopTrace(this.#options, nowMs, (outcome) =>
-      this.#consumeFailureQuota(outcome) ? createHeader((this.#skipped.get(service) ?? 1) - 1) : undefined,
+      this.#consumeFailureQuota(outcome) ? createHeader((this.#skippedByService.get(service) ?? 1) - 1) : undefined,
     );
   }
 
@@ -138,7 +138,7 @@ export class HopTrace {
   upstream: string | undefined;
   status: number | undefined;
   /** The search for the client's process, which fails if the client closes its socket first. */
-  search: Promise<unknown> | undefined;
+  clientLookup: Promise<unknown> | undefined;
 
   constructor(options: HopRecorderOptions, startMs: number, admit: AdmitHop) {
     this.#options = options;
@@ -163,7 +163,7 @@ export class HopTrace {
     this.upstream = socket;
   }
 
-  tried({ host, port, name = host, nodeName: node }: BackendTarget, result: AttemptResult): void {
+  recordAttempt({ host, port, name = host, nodeName: node }: BackendTarget, result: AttemptResult): void {
     const address = socketText({ address: host, port });
     const attempt = { name, address, node, result, afterMs: this.#elapsedMs(), policy: this.policy };
     this.#attempts = [...this.#attempts, attempt];
@@ -178,7 +178,7 @@ export class HopTrace {
   }
 
   /** Records that traffic has stopped flowing. Further calls do nothing until `markResumed` is called. */
-  stalled(cause: StallCause, detail: string): void {
+  markStalled(cause: StallCause, detail: string): void {
     if (this.#stalledAtMs !== undefined || this.#hasEnded) return;
     this.#stalledAtMs = this.#elapsedMs();
     this.#record('open', '', { cause, detail });
@@ -217,7 +217,7 @@ export class HopTrace {
     this.#header = this.#admit(outcome);
     if (this.#header === undefined) return;
     const onSearch = (search: Promise<unknown>) => {
-      this.search = search;
+      this.clientLookup = search;
     };
     this.#client = this.#options.identifyClient?.(this.#header, isWatched(this.#options), onSearch) ?? {};
   }

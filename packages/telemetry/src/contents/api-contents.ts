@@ -107,11 +107,11 @@ function decodeBody(path: string, bytes: Uint8Array, parse: BodyParser | undefin
  */
 function redactBody(resource: Resource, value: unknown): unknown {
   if (!isRecord(value) || value.kind !== 'Status') return withoutSecrets(resource, value);
-  const safeCode = (text: unknown) => text && (/^([A-Z][a-z]+)+$/.test(String(text)) ? String(text) : hiddenPlaceholder);
+  const hideUnlessEnum = (text: unknown) => text && (/^([A-Z][a-z]+)+$/.test(String(text)) ? String(text) : hiddenPlaceholder);
   return {
     kind: 'Status',
-    status: safeCode(value.status),
-    reason: safeCode(value.reason),
+    status: hideUnlessEnum(value.status),
+    reason: hideUnlessEnum(value.reason),
     message: value.message && hiddenPlaceholder,
   };
 }

@@ -1,12 +1,12 @@
 /** Formats the body of a message in the style of YAML. No line contains a line break. */
 export function formatBodyLines(body: unknown): string[] {
-  if (!isNonEmptyCollection(body)) return [scalar(body)];
+  if (!isNonEmptyCollection(body)) return [formatScalar(body)];
   if (Array.isArray(body))
     return body.flatMap((item) => formatBodyLines(item).map((line, index) => `${index === 0 ? '-' : ' '} ${line}`));
   return Object.entries(body).flatMap(([name, value]) => {
-    if (!isNonEmptyCollection(value)) return `${scalar(name)}: ${scalar(value)}`;
+    if (!isNonEmptyCollection(value)) return `${formatScalar(name)}: ${formatScalar(value)}`;
     const indent = Array.isArray(value) ? '' : '  ';
-    return [`${scalar(name)}:`, ...formatBodyLines(value).map((line) => indent + line)];
+    return [`${formatScalar(name)}:`, ...formatBodyLines(value).map((line) => indent + line)];
   });
 }
 
@@ -14,6 +14,6 @@ function isNonEmptyCollection(value: unknown): value is object {
   return typeof value === 'object' && value !== null && Object.keys(value).length > 0;
 }
 
-function scalar(value: unknown): string {
+function formatScalar(value: unknown): string {
   return typeof value === 'string' && /^\P{C}+$/u.test(value) ? value : JSON.stringify(value ?? null);
 }

@@ -29,8 +29,8 @@ export class ContentBudget {
   /** Returns the JSON of a MessageContent. Its body is a placeholder text if there is nothing to show. */
   capture(record: MessageRecord, readContent: ReadContent | undefined): string {
     if (readContent === undefined) return neverCapturedPlaceholder;
-    if (this.#remainingBytes <= reservedBytes[rankOf(record)]) return skipped;
-    const text = textOf(readContent);
+    if (this.#remainingBytes <= reservedBytes[rankOf(record)]) return skippedPlaceholder;
+    const text = serializeContent(readContent);
     if (text !== neverCapturedPlaceholder)
       this.#remainingBytes -= Math.max(costRange.bytesMin, text.length, Math.min(costRange.bytesMax, record.bytes));
     return text;
@@ -39,9 +39,9 @@ export class ContentBudget {
 
 const placeholder = (text: string) => JSON.stringify({ body: `(${text})` });
 const neverCapturedPlaceholder = placeholder('the content of such a message is never captured');
-const skipped = placeholder('skipped: there were too many messages');
+const skippedPlaceholder = placeholder('skipped: there were too many messages');
 
-function textOf(readContent: ReadContent): string {
+function serializeContent(readContent: ReadContent): string {
   try {
     const content = readContent();
     if (content === undefined) return neverCapturedPlaceholder;
@@ -49,8 +49,8 @@ function textOf(readContent: ReadContent): string {
     // The archive expects `writes` as the first field.
     return JSON.stringify({
       writes,
-      body: shortened(body),
-      request: shortened(request),
+      body: truncateBody(body),
+      request: truncateBody(request),
       revisions: revisions?.slice(0, bodyLimits.items),
     });
   } catch {
@@ -59,7 +59,7 @@ function textOf(readContent: ReadContent): string {
   }
 }
 
-function shortened(body: unknown): unknown {
+function truncateBody(body: unknown): unknown {
   let charactersLeft = bodyLimits.characters;
   const truncateText = (text: string) => {
     charactersLeft -= Math.min(text.length, bodyLimits.text) + '"":'.length;

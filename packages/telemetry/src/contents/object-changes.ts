@@ -16,13 +16,13 @@ const listedFieldsMax = 3;
  */
 export function describeChanges(before: unknown, after: unknown, hideValues = false): string[] {
   const changes: string[] = [];
-  const valueText = (value: unknown) => (hideValues ? '...' : shortened(value));
+  const valueText = (value: unknown) => (hideValues ? '...' : truncateValue(value));
   const visit = (path: string, oldValue: unknown, newValue: unknown): void => {
     if (JSON.stringify(oldValue) === JSON.stringify(newValue)) return;
     const label = path.replace(/^status\.conditions\[(.*)\]$/, 'condition $1');
     if (path.startsWith('status.conditions[') && isRecord(newValue)) {
-      const status = isRecord(oldValue) ? oldValue.status : undefined;
-      if (status !== newValue.status) visit(label, status, newValue.status);
+      const oldStatus = isRecord(oldValue) ? oldValue.status : undefined;
+      if (oldStatus !== newValue.status) visit(label, oldStatus, newValue.status);
       return;
     }
     if (path === 'spec.taints') {
@@ -45,9 +45,9 @@ export function describeChanges(before: unknown, after: unknown, hideValues = fa
 }
 
 function taintChanges(before: unknown, after: unknown): string[] {
-  const textOf = ({ key, value, effect }: Fields) => `${key}${value ? `=${value}` : ''}:${effect}`;
+  const formatTaint = ({ key, value, effect }: Fields) => `${key}${value ? `=${value}` : ''}:${effect}`;
   const [oldTaints = [], newTaints = []] = [before, after].map((taints) =>
-    Array.isArray(taints) ? taints.map(textOf) : [],
+    Array.isArray(taints) ? taints.map(formatTaint) : [],
   );
   return [
     ...newTaints.filter((taint) => !oldTaints.includes(taint)).map((taint) => `taint ${taint} added`),
@@ -84,7 +84,7 @@ function fieldsOf(value: unknown): Readonly<Record<string, unknown>> | undefined
   );
 }
 
-function shortened(value: unknown): string {
+function truncateValue(value: unknown): string {
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   return text.length > valueLengthMax ? `${text.slice(0, valueLengthMax)}...` : text;
 }

@@ -24,7 +24,7 @@ interface Decoding {
 
 /** Returns the ranges to mask, or undefined if the text is too ambiguous to search. */
 export function findValues(text: string, index: ValueIndex): Range[] | undefined {
-  const search = new Search(index, text.length * stepsPerCharacterMax);
+  const search = new SecretSearch(index, text.length * stepsPerCharacterMax);
   const ranges = decodeLayers(text).flatMap((layer) => {
     const secretBlocks = [...findEncodedBlocks(layer.text)].filter(
       ({ bytes }) => search.scan(bytes, decodedLengthMin).length > 0,
@@ -37,7 +37,7 @@ export function findValues(text: string, index: ValueIndex): Range[] | undefined
   return search.stepsLeft < 0 ? undefined : ranges;
 }
 
-class Search {
+class SecretSearch {
   stepsLeft: number;
   readonly #index: ValueIndex;
 

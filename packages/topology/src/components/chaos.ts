@@ -13,7 +13,7 @@ export const chaos = defineComponent({
   observer: true,
   calledKinds: ['apiserver'],
   identity: { user: (name) => `kubelab:${name}`, groups: [groups.operators] },
-  ports: { wire: { offset: 54, container: 6500, variable: 'KUBELAB_CHAOS_PORT' } },
+  ports: { wire: { offset: 54, container: 6500, envVariable: 'KUBELAB_CHAOS_PORT' } },
   flags: (site) => ({
     components: memberList(site.otherInstances().filter(({ kind }) => kind !== 'dashboard')),
     apiserver: addressList(site.peers('apiserver')),

@@ -16,9 +16,9 @@ export const dashboard = defineComponent({
   identity: { groups: [groups.operators], servesUsers: true },
   ports: {
     wire: { offset: 57, container: 6500 },
-    secure: { offset: 55, container: 8443, isExposed: true, variable: 'KUBELAB_DASHBOARD_PORT' },
+    secure: { offset: 55, container: 8443, isExposed: true, envVariable: 'KUBELAB_DASHBOARD_PORT' },
     // HTTP, for browsers on this machine.
-    plain: { offset: 56, container: 8080, variable: 'KUBELAB_DASHBOARD_PLAIN_PORT' },
+    plain: { offset: 56, container: 8080, envVariable: 'KUBELAB_DASHBOARD_PLAIN_PORT' },
   },
   flags: (site) => ({
     'secure-listen': site.listenAddress('secure'),

@@ -14,7 +14,7 @@ export const endpoint = defineComponent({
   identity: {},
   ports: {
     wire: { offset: 51, container: 6495 },
-    api: { offset: 0, container: 6443, isExposed: true, variable: 'KUBELAB_PORT' },
+    api: { offset: 0, container: 6443, isExposed: true, envVariable: 'KUBELAB_PORT' },
   },
   flags: (site) => {
     const peers = site.peers('apiserver', 'secure');

@@ -31,7 +31,7 @@ export const history = defineComponent({
     address: 65,
     firstMachine: 2,
     hasDataVolume: true,
-    variables: [
+    envVariables: [
       'OTEL_EXPORTER_OTLP_LOGS_ENDPOINT',
       'OTEL_EXPORTER_OTLP_LOGS_HEADERS',
       'OTEL_EXPORTER_OTLP_LOGS_PROTOCOL',

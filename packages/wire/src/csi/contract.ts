@@ -50,10 +50,10 @@ export const nodeCapability = {
 };
 
 const emptyMessage = message({});
-const typed = message({ type: int(1) });
-const capability = message({ rpc: packedReader(1, () => typed) });
+const capabilityType = message({ type: int(1) });
+const capability = message({ rpc: packedReader(1, () => capabilityType) });
 const capabilities = message({ capabilities: messageList(1, () => capability) });
-const pluginCapability = message({ service: packedReader(1, () => typed), volumeExpansion: packedReader(2, () => typed) });
+const pluginCapability = message({ service: packedReader(1, () => capabilityType), volumeExpansion: packedReader(2, () => capabilityType) });
 
 const accessMode = message({
   mode: choice(1, [

@@ -48,10 +48,10 @@ export class GrpcChannel {
         'grpc-timeout': formatGrpcTimeout(timeoutMs),
       });
       const parts: Buffer[] = [];
-      let size = 0;
-      let status: Readonly<Record<string, unknown>> = {};
+      let receivedBytes = 0;
+      let responseHeaders: Readonly<Record<string, unknown>> = {};
       const collectHeaders = (headers: Readonly<Record<string, unknown>>) => {
-        status = { ...status, ...headers };
+        responseHeaders = { ...responseHeaders, ...headers };
       };
       stream.setTimeout(Math.min(timeoutMs, timerMsMax), () => {
         fail(grpcCode.deadlineExceeded, `no answer within ${timeoutMs / 1000} s`);
@@ -61,17 +61,17 @@ export class GrpcChannel {
       stream.on('response', collectHeaders);
       stream.on('trailers', collectHeaders);
       stream.on('data', (part: Buffer) => {
-        size += part.length;
-        if (size <= this.#responseBytesMax) parts.push(part);
+        receivedBytes += part.length;
+        if (receivedBytes <= this.#responseBytesMax) parts.push(part);
         else {
           fail(grpcCode.unavailable, `the answer has more than ${this.#responseBytesMax} bytes`);
           stream.close();
         }
       });
       stream.on('end', () => {
-        const code = Number(status['grpc-status'] ?? grpcCode.unavailable);
+        const code = Number(responseHeaders['grpc-status'] ?? grpcCode.unavailable);
         if (code !== grpcCode.ok)
-          return fail(code, decodeStatusMessage(String(status['grpc-message'] ?? `gRPC status ${code}`)));
+          return fail(code, decodeStatusMessage(String(responseHeaders['grpc-message'] ?? `gRPC status ${code}`)));
         resolve(Buffer.concat(parts).subarray(frameHeaderBytes));
       });
       stream.end(frameMessage(request));
@@ -95,7 +95,7 @@ export class GrpcChannel {
     const targetName = typeof target === 'string' ? target : `${target.host}:${target.port}`;
     const session =
       typeof target === 'string'
-        ? connect('http://localhost', { createConnection: () => socketTo(target) })
+        ? connect('http://localhost', { createConnection: () => connectUnixSocket(target) })
         : connect(`http://${targetName}`, { createConnection: () => connectSocket(target) });
     session.on('error', (error) => fail(grpcCode.unavailable, `${targetName}: ${error.message}`));
     session.on('close', () => {
@@ -107,10 +107,10 @@ export class GrpcChannel {
   }
 }
 
-function socketTo(path: string): Socket {
+function connectUnixSocket(path: string): Socket {
   try {
-    const short = shortSocketPath(path);
-    return connectSocket(short.path).once('close', short.release);
+    const shortPath = shortSocketPath(path);
+    return connectSocket(shortPath.path).once('close', shortPath.release);
   } catch (error) {
     throw new GrpcError(grpcCode.unavailable, messageOf(error));
   }
@@ -121,8 +121,8 @@ function socketTo(path: string): Socket {
  * seconds if that is too long. Pure.
  */
 export function formatGrpcTimeout(ms: number): string {
-  const [whole, valueMax] = [Math.max(1, Math.round(ms)), 99_999_999];
-  return whole <= valueMax ? `${whole}m` : `${Math.min(valueMax, Math.ceil(whole / 1000))}S`;
+  const [wholeMs, valueMax] = [Math.max(1, Math.round(ms)), 99_999_999];
+  return wholeMs <= valueMax ? `${wholeMs}m` : `${Math.min(valueMax, Math.ceil(wholeMs / 1000))}S`;
 }
 
 /** gRPC percent-encodes its status messages. */

@@ -56,12 +56,12 @@ type Codec = Pick<MessageType<unknown>, 'decode' | 'encode'>;
 export type ServiceDefinition = Readonly<
   Record<string, { readonly path: string; readonly request: Codec; readonly response: Codec }>
 >;
-type Sent<C extends Codec> = Parameters<C['encode']>[0];
+type EncodeInput<C extends Codec> = Parameters<C['encode']>[0];
 type DecodeOutput<C extends Codec> = ReturnType<C['decode']>;
 
 /** The typed client for a service definition. Each method rejects with GrpcError. */
 export type GrpcClient<C extends ServiceDefinition> = {
-  readonly [Name in keyof C]: (request: Sent<C[Name]['request']>) => Promise<DecodeOutput<C[Name]['response']>>;
+  readonly [Name in keyof C]: (request: EncodeInput<C[Name]['request']>) => Promise<DecodeOutput<C[Name]['response']>>;
 };
 
 type MaybePromise<T> = T | Promise<T>;
@@ -69,7 +69,7 @@ type MaybePromise<T> = T | Promise<T>;
 export type GrpcHandlers<C extends ServiceDefinition> = {
   readonly [Name in keyof C]?: (
     request: DecodeOutput<C[Name]['request']>,
-  ) => MaybePromise<Sent<C[Name]['response']>>;
+  ) => MaybePromise<EncodeInput<C[Name]['response']>>;
 };
 
 /** The maximum size of a request or response. Kubernetes' gRPC clients use the same limit for responses. */

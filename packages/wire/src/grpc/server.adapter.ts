@@ -17,14 +17,14 @@ export async function serveGrpc(path: string, exchange: Exchange): Promise<{ clo
     // If the client disconnects, drop the stream without a response.
     stream.on('error', () => stream.destroy());
     const parts: Buffer[] = [];
-    let size = 0;
+    let receivedBytes = 0;
     stream.on('data', (part: Buffer) => {
-      size += part.length;
-      if (size <= messageBytesMax) parts.push(part);
+      receivedBytes += part.length;
+      if (receivedBytes <= messageBytesMax) parts.push(part);
     });
     stream.on('end', () => {
-      const tooLarge = `the request has more than ${messageBytesMax} bytes`;
-      if (size > messageBytesMax) respondWithError(stream, new GrpcError(grpcCode.resourceExhausted, tooLarge));
+      const tooLargeMessage = `the request has more than ${messageBytesMax} bytes`;
+      if (receivedBytes > messageBytesMax) respondWithError(stream, new GrpcError(grpcCode.resourceExhausted, tooLargeMessage));
       else
         exchange(method, Buffer.concat(parts).subarray(frameHeaderBytes)).then(
           (response) => respond(stream, response),
@@ -33,12 +33,12 @@ export async function serveGrpc(path: string, exchange: Exchange): Promise<{ clo
     });
   });
   await rm(path, { force: true });
-  const short = shortSocketPath(path);
-  server.once('close', short.release);
+  const shortPath = shortSocketPath(path);
+  server.once('close', shortPath.release);
   try {
-    await once(server.listen(short.path), 'listening');
+    await once(server.listen(shortPath.path), 'listening');
   } catch (error) {
-    short.release();
+    shortPath.release();
     throw error;
   }
   return {
@@ -61,6 +61,6 @@ function respond(stream: ServerHttp2Stream, response: Uint8Array): void {
 
 function respondWithError(stream: ServerHttp2Stream, { code, message }: GrpcError): void {
   if (stream.closed || stream.destroyed) return;
-  const status = { 'grpc-status': code, 'grpc-message': encodeURIComponent(message) };
-  stream.respond({ ...responseHeaders, ...status }, { endStream: true });
+  const statusHeaders = { 'grpc-status': code, 'grpc-message': encodeURIComponent(message) };
+  stream.respond({ ...responseHeaders, ...statusHeaders }, { endStream: true });
 }

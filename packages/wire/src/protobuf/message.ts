@@ -95,10 +95,10 @@ export function message(fields: Fields): MessageType<Record<string, unknown>> {
 }
 
 function plainField<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Out, In, false> {
-  return { ...single(id, kind), optional: false };
+  return { ...singularField(id, kind), optional: false };
 }
 
-function single<Out, In>(id: number, kind: ValueCodec<Out, In>): Omit<Field<Out, In>, 'optional'> {
+function singularField<Out, In>(id: number, kind: ValueCodec<Out, In>): Omit<Field<Out, In>, 'optional'> {
   const { wire } = kind;
   return {
     id,
@@ -271,7 +271,7 @@ function repeatedField<Out, In>(id: number, kind: ValueCodec<Out, In>): Field<Ou
 export const bytes = (id: number) => plainField(id, bytesKind);
 /** Undefined if the field is absent or empty. */
 export function optionalBytes(id: number): Field<Uint8Array, Uint8Array, true> {
-  return { ...single(id, bytesKind), optional: true, initial: () => undefined };
+  return { ...singularField(id, bytesKind), optional: true, initial: () => undefined };
 }
 export const text = (id: number) => plainField(id, textKind);
 export const bool = (id: number) => plainField(id, boolKind);
@@ -279,7 +279,7 @@ export const bool = (id: number) => plainField(id, boolKind);
 export const int = (id: number) => plainField(id, intKind);
 export const int64 = (id: number) => plainField(id, int64Kind);
 /** An int64 that is usually small and must be exact: a number, or a bigint beyond 2^53. */
-export const wholeId = (id: number) => plainField(id, idKind);
+export const exactId = (id: number) => plainField(id, idKind);
 /** A uint64 that serves as an id, as 16 hex digits. */
 export const hex = (id: number) => plainField(id, hexKind);
 /** An enum. `names` are in the order of their numbers, from 0. */
@@ -289,7 +289,7 @@ export const choice = <const Names extends readonly string[]>(
   onUnknown?: () => never,
 ) => plainField(id, choiceKind(names, onUnknown));
 export function packedReader<Out, In>(id: number, type: () => MessageType<Out, In>): Field<Out, In, true> {
-  return { ...single(id, messageKind(type)), optional: true };
+  return { ...singularField(id, messageKind(type)), optional: true };
 }
 export const messageList = <Out, In>(id: number, type: () => MessageType<Out, In>) =>
   repeatedField(id, messageKind(type));

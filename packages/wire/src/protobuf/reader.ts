@@ -32,7 +32,7 @@ export class ProtobufReader extends ByteReader {
    * Clamps to the range of safe integers, instead of throwing. That is harmless for limits and revisions,
    * whose real values never get so large.
    */
-  protected override tooLarge(value: number): number {
+  protected override handleOverflow(value: number): number {
     return value < 0 ? Number.MIN_SAFE_INTEGER : Number.MAX_SAFE_INTEGER;
   }
 

@@ -3,7 +3,7 @@ import { wireTypes } from './reader.js';
 
 const initialBytes = 256;
 /** Up to this length, a loop copies a text faster than the two native calls that UTF-8 needs. */
-const shortTextMax = 64;
+const loopCopyLengthMax = 64;
 /** Larger buffers are released by take(). */
 const retainedBytesMax = 256 * 1024;
 /**
@@ -40,12 +40,12 @@ export class ProtobufWriter {
   writeRange(source: Uint8Array, start: number, end: number): void {
     let offset = this.#reserve(end - start);
     const buffer = this.#buffer;
-    if (end - start > shortTextMax) buffer.set(source.subarray(start, end), offset);
+    if (end - start > loopCopyLengthMax) buffer.set(source.subarray(start, end), offset);
     else for (let sourceOffset = start; sourceOffset < end; sourceOffset += 1) buffer[offset++] = source[sourceOffset] ?? 0;
   }
 
   text(value: string): void {
-    if (value.length <= shortTextMax && this.#tryWriteAscii(value)) return;
+    if (value.length <= loopCopyLengthMax && this.#tryWriteAscii(value)) return;
     const offset = this.#reserve(Buffer.byteLength(value));
     this.#buffer.write(value, offset);
   }
@@ -94,10 +94,10 @@ export class ProtobufWriter {
 
   /** Returns a copy of the written bytes and empties the writer. */
   take(): Uint8Array {
-    const taken = new Uint8Array(this.#buffer.subarray(this.#contentStart));
+    const copy = new Uint8Array(this.#buffer.subarray(this.#contentStart));
     if (this.#buffer.length > retainedBytesMax) this.#buffer = Buffer.allocUnsafe(initialBytes);
     this.#contentStart = this.#buffer.length;
-    return taken;
+    return copy;
   }
 
   /** Returns false, and writes nothing, if the text has non-ASCII characters. */
@@ -117,10 +117,10 @@ export class ProtobufWriter {
   /** Moves the front of the content by `size` bytes and returns its new position. May replace the buffer. */
   #reserve(size: number): number {
     if (size > this.#contentStart) {
-      const used = this.size;
-      const newBuffer = Buffer.allocUnsafe(Math.max(2 * this.#buffer.length, used + size + headroomBytes));
-      this.#buffer.copy(newBuffer, newBuffer.length - used, this.#contentStart);
-      this.#contentStart = newBuffer.length - used;
+      const usedBytes = this.size;
+      const newBuffer = Buffer.allocUnsafe(Math.max(2 * this.#buffer.length, usedBytes + size + headroomBytes));
+      this.#buffer.copy(newBuffer, newBuffer.length - usedBytes, this.#contentStart);
+      this.#contentStart = newBuffer.length - usedBytes;
       this.#buffer = newBuffer;
     }
     this.#contentStart -= size;

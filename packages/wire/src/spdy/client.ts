@@ -31,7 +31,7 @@ export interface ClientStream {
 export class SpdyClient {
   readonly #transport: ByteTransport;
   readonly #codec = new HeaderCodec();
-  readonly #streams = new Map<number, Inbox>();
+  readonly #inboxes = new Map<number, Inbox>();
   #nextId = 1;
   #closed = false;
 
@@ -48,8 +48,8 @@ export class SpdyClient {
     } finally {
       this.#closed = true;
       this.#codec.close();
-      for (const inbox of this.#streams.values()) inbox.end();
-      this.#streams.clear();
+      for (const inbox of this.#inboxes.values()) inbox.end();
+      this.#inboxes.clear();
       this.#transport.close();
     }
   }
@@ -60,7 +60,7 @@ export class SpdyClient {
     const id = this.#nextId;
     this.#nextId += 2;
     const inbox = new Inbox();
-    this.#streams.set(id, inbox);
+    this.#inboxes.set(id, inbox);
     await this.#transport.write(synStreamFrame(id, await this.#codec.encode(headers), false));
     let isWriteClosed = false;
     return {
@@ -83,13 +83,13 @@ export class SpdyClient {
   async #handleFrame(frame: Frame): Promise<void> {
     switch (frame.type) {
       case 'data': {
-        const inbox = this.#streams.get(frame.stream);
+        const inbox = this.#inboxes.get(frame.stream);
         if (frame.payload.length > 0) await inbox?.add(frame.payload);
         if (frame.fin) inbox?.end();
         return;
       }
       case 'reset':
-        this.#streams.get(frame.stream)?.end();
+        this.#inboxes.get(frame.stream)?.end();
         return;
       case 'headers':
       case 'synReply':
@@ -106,7 +106,7 @@ export class SpdyClient {
 
 /** Buffers the data of a stream until it is read. */
 class Inbox implements AsyncIterable<Uint8Array> {
-  readonly #unread: Uint8Array[] = [];
+  readonly #unreadChunks: Uint8Array[] = [];
   #unreadBytes = 0;
   #closed = false;
   #wakeReader: () => void = () => {};
@@ -115,7 +115,7 @@ class Inbox implements AsyncIterable<Uint8Array> {
   /** Resolves when there is room for more. */
   add(payload: Uint8Array): Promise<void> | undefined {
     if (this.#closed) return undefined;
-    this.#unread.push(payload);
+    this.#unreadChunks.push(payload);
     this.#unreadBytes += payload.length;
     this.#wakeReader();
     if (this.#unreadBytes <= unreadBytesMax) return undefined;
@@ -133,7 +133,7 @@ class Inbox implements AsyncIterable<Uint8Array> {
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
     try {
       for (;;) {
-        const chunk = this.#unread.shift();
+        const chunk = this.#unreadChunks.shift();
         if (chunk !== undefined) {
           this.#unreadBytes -= chunk.length;
           if (this.#unreadBytes <= unreadBytesMax) this.#wakeWriter();

@@ -12,7 +12,7 @@ const wordLines = [
   'method get status',
 ];
 const lastWords = ['200 OK', 'version', 'HTTP/1.1', 'url', 'public', 'set-cookie', 'keep-alive', 'origin'];
-const tail = [
+const trailingText = [
   '100101201202205206300302303304305306307402405406407408409410',
   '411412413414415416417502504505203 Non-Authoritative Informat',
   'ion204 No Content301 Moved Permanently400 Bad Request401 Una',
@@ -33,7 +33,7 @@ function buildDictionary(): Uint8Array {
     bytes.write(word, 4, 'latin1');
     return bytes;
   });
-  return Buffer.concat([...encodedWords, Buffer.from(tail.join(''), 'latin1')]);
+  return Buffer.concat([...encodedWords, Buffer.from(trailingText.join(''), 'latin1')]);
 }
 
 export const headerDictionary = buildDictionary();

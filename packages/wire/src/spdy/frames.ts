@@ -28,7 +28,7 @@ const frameBytesMax = 2 ** 20;
 const payloadBytesMax = 64 * 1024;
 const finFlag = 1;
 const spdyVersion = 3;
-const types = { synStream: 1, synReply: 2, reset: 3, ping: 6, goAway: 7, headers: 8 } as const;
+const controlFrameTypes = { synStream: 1, synReply: 2, reset: 3, ping: 6, goAway: 7, headers: 8 } as const;
 
 export class SpdyError extends Error {
   override readonly name = 'SpdyError';
@@ -61,22 +61,22 @@ function parseFrame(header: DataView, body: Uint8Array): Frame {
   const version = (firstWord >>> 16) & 0x7fff;
   if (version !== spdyVersion) throw new SpdyError(`SPDY version ${version}; 3 is spoken`);
   const view = viewOf(body);
-  const stream = () => requireLength(body, 4) && view.getUint32(0) & 0x7fff_ffff;
+  const readStreamId = () => requireLength(body, 4) && view.getUint32(0) & 0x7fff_ffff;
   switch (firstWord & 0xffff) {
-    case types.synStream:
+    case controlFrameTypes.synStream:
       requireLength(body, 10);
-      return { type: 'synStream', stream: stream(), fin, block: body.subarray(10) };
-    case types.synReply:
-      return { type: 'synReply', stream: stream(), fin, block: body.subarray(4) };
-    case types.headers:
-      return { type: 'headers', stream: stream(), fin, block: body.subarray(4) };
-    case types.reset:
+      return { type: 'synStream', stream: readStreamId(), fin, block: body.subarray(10) };
+    case controlFrameTypes.synReply:
+      return { type: 'synReply', stream: readStreamId(), fin, block: body.subarray(4) };
+    case controlFrameTypes.headers:
+      return { type: 'headers', stream: readStreamId(), fin, block: body.subarray(4) };
+    case controlFrameTypes.reset:
       requireLength(body, 8);
-      return { type: 'reset', stream: stream(), status: view.getUint32(4) };
-    case types.ping:
+      return { type: 'reset', stream: readStreamId(), status: view.getUint32(4) };
+    case controlFrameTypes.ping:
       requireLength(body, 4);
       return { type: 'ping', id: view.getUint32(0) };
-    case types.goAway:
+    case controlFrameTypes.goAway:
       return { type: 'goAway' };
     default:
       return { type: 'other' };
@@ -91,19 +91,19 @@ function requireLength(body: Uint8Array, bytes: number): number {
 export function synStreamFrame(stream: number, block: Uint8Array, fin: boolean): Uint8Array {
   const fields = new Uint8Array(10);
   viewOf(fields).setUint32(0, stream);
-  return controlFrame(types.synStream, fin ? finFlag : 0, [fields, block]);
+  return controlFrame(controlFrameTypes.synStream, fin ? finFlag : 0, [fields, block]);
 }
 
 export function synReplyFrame(stream: number, block: Uint8Array): Uint8Array {
-  return controlFrame(types.synReply, 0, [encodeUint32s(stream), block]);
+  return controlFrame(controlFrameTypes.synReply, 0, [encodeUint32s(stream), block]);
 }
 
 export function resetFrame(stream: number, status: number): Uint8Array {
-  return controlFrame(types.reset, 0, [encodeUint32s(stream, status)]);
+  return controlFrame(controlFrameTypes.reset, 0, [encodeUint32s(stream, status)]);
 }
 
 export function pingFrame(id: number): Uint8Array {
-  return controlFrame(types.ping, 0, [encodeUint32s(id)]);
+  return controlFrame(controlFrameTypes.ping, 0, [encodeUint32s(id)]);
 }
 
 /** Splits a payload into frames. */
@@ -140,11 +140,11 @@ function viewOf(bytes: Uint8Array): DataView {
 }
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
-  const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
+  const combined = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let offset = 0;
   for (const part of parts) {
-    whole.set(part, offset);
+    combined.set(part, offset);
     offset += part.length;
   }
-  return whole;
+  return combined;
 }

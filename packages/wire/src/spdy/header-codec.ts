@@ -57,7 +57,7 @@ export class HeaderCodec {
 function processBlock(stream: Inflate | Deflate, block: Uint8Array): Promise<Uint8Array> {
   return new Promise((resolve, reject) => {
     const parts: Buffer[] = [];
-    let size = 0;
+    let outputBytes = 0;
     const removeListeners = () => {
       stream.off('data', onData);
       stream.off('error', fail);
@@ -67,8 +67,8 @@ function processBlock(stream: Inflate | Deflate, block: Uint8Array): Promise<Uin
       reject(new SpdyError(`a header block: ${error.message}`));
     };
     const onData = (part: Buffer) => {
-      size += part.length;
-      if (size > blockBytesMax) fail(new Error(`more than ${blockBytesMax} bytes`));
+      outputBytes += part.length;
+      if (outputBytes > blockBytesMax) fail(new Error(`more than ${blockBytesMax} bytes`));
       else parts.push(part);
     };
     stream.on('data', onData);

@@ -20,7 +20,7 @@ const queryTimeoutMs = 700;
  * The shorter timeout for a name whose last query got no response. Clients move on to their next address
  * after this time.
  */
-const unresponsiveNameMs = 100;
+const shortTimeoutMs = 100;
 /** Further unresponsive names get the normal timeout. */
 const unresponsiveNamesMax = 256;
 const unresponsiveNames = new Set<string>();
@@ -59,14 +59,14 @@ export function installContainerNameLookup(): void {
 }
 
 /** Returns the words of each line of a configuration file, without comments. */
-function wordsOf(path: string): string[][] {
+function readConfigWords(path: string): string[][] {
   const text = existsSync(path) ? readFileSync(path, 'utf8').toLowerCase() : '';
   return text.split('\n').map((line) => line.replace(/#.*/, '').trim().split(/\s+/));
 }
 
 function isContainerName(name: string): boolean {
   if (name === 'localhost' || !/^[a-z][a-z\d_-]*$/.test(name)) return false;
-  return !wordsOf('/etc/hosts').some((words) => words.includes(name));
+  return !readConfigWords('/etc/hosts').some((words) => words.includes(name));
 }
 
 /**
@@ -81,7 +81,7 @@ function resolveWithTimeout(name: string): Promise<string[]> {
       if (unresponsiveNames.size < unresponsiveNamesMax) unresponsiveNames.add(name);
       setImmediate(() => reject(lookupError(name, 'EAI_AGAIN')));
     };
-    const timer = setTimeout(onTimeout, unresponsiveNames.has(name) ? unresponsiveNameMs : queryTimeoutMs);
+    const timer = setTimeout(onTimeout, unresponsiveNames.has(name) ? shortTimeoutMs : queryTimeoutMs);
     queryDns(name)
       .then((addresses) => {
         unresponsiveNames.delete(name);
@@ -95,7 +95,7 @@ function resolveWithTimeout(name: string): Promise<string[]> {
 async function queryDns(name: string): Promise<string[]> {
   // A shared resolver would cache Docker's responses for ten minutes, and containers can change address.
   const resolver = new dns.promises.Resolver({ timeout: 3 * queryTimeoutMs, tries: 1 });
-  const searchLine = wordsOf('/etc/resolv.conf').findLast(([key]) => key === 'search' || key === 'domain') ?? [];
+  const searchLine = readConfigWords('/etc/resolv.conf').findLast(([key]) => key === 'search' || key === 'domain') ?? [];
   const qualifiedNames = searchLine.slice(1).flatMap((domain) => (domain === '.' ? [] : `${name}.${domain}`));
   const errorCodes: string[] = [];
   for (const candidate of [name, ...qualifiedNames]) {

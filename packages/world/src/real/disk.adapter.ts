@@ -54,12 +54,12 @@ async function withHandle<T>(
 }
 
 /** The errors of fsync where folders cannot be flushed: on Windows, and in some shared or network folders. */
-const withoutFolderSync = new Set(['EPERM', 'EINVAL', 'ENOTSUP']);
+const folderSyncUnsupportedCodes = new Set(['EPERM', 'EINVAL', 'ENOTSUP']);
 
 function syncDirectory(path: string): Promise<void> {
   return withHandle(path, constants.O_RDONLY, (handle) =>
     handle.sync().catch((error: unknown) => {
-      if (!withoutFolderSync.has(codeOf(error))) throw error;
+      if (!folderSyncUnsupportedCodes.has(codeOf(error))) throw error;
     }),
   );
 }
@@ -89,22 +89,22 @@ async function readFirstBytes(path: string, length: number): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-let temporaryFiles = 0;
+let tempFileCount = 0;
 
 async function writeFileAtomic(path: string, data: Uint8Array | string, mode: number): Promise<void> {
-  temporaryFiles += 1;
-  const temporary = `${path}.${process.pid}.${temporaryFiles}.tmp`;
+  tempFileCount += 1;
+  const tempPath = `${path}.${process.pid}.${tempFileCount}.tmp`;
   try {
-    const handle = await open(temporary, 'w', mode);
+    const handle = await open(tempPath, 'w', mode);
     try {
       await handle.writeFile(data);
       await handle.sync();
     } finally {
       await handle.close();
     }
-    await rename(temporary, path);
+    await rename(tempPath, path);
   } catch (error) {
-    await rm(temporary, { force: true });
+    await rm(tempPath, { force: true });
     throw error;
   }
   await syncDirectory(dirname(path));
@@ -152,17 +152,17 @@ class RealFile implements DiskFile {
   write(position: number, parts: readonly Uint8Array[]): Promise<void> {
     return withDiskErrors(this.path, async () => {
       const bytes = parts.reduce((sum, part) => sum + part.byteLength, 0);
-      const small = bytes <= synchronousWriteBytesMax;
+      const isSmall = bytes <= synchronousWriteBytesMax;
       // Large parts are not copied. The loop below writes the rest if the system took only a part of them.
-      let written =
-        small || parts.length === 1 ? 0 : (await this.#handle.writev(parts, position)).bytesWritten;
-      if (written === bytes) return;
-      const whole = parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
-      while (written < whole.byteLength) {
-        const [remainingBytes, filePosition] = [whole.byteLength - written, position + written];
-        written += small
-          ? writeSync(this.#handle.fd, whole, written, remainingBytes, filePosition)
-          : (await this.#handle.write(whole, written, remainingBytes, filePosition)).bytesWritten;
+      let writtenBytes =
+        isSmall || parts.length === 1 ? 0 : (await this.#handle.writev(parts, position)).bytesWritten;
+      if (writtenBytes === bytes) return;
+      const joinedData = parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts);
+      while (writtenBytes < joinedData.byteLength) {
+        const [remainingBytes, filePosition] = [joinedData.byteLength - writtenBytes, position + writtenBytes];
+        writtenBytes += isSmall
+          ? writeSync(this.#handle.fd, joinedData, writtenBytes, remainingBytes, filePosition)
+          : (await this.#handle.write(joinedData, writtenBytes, remainingBytes, filePosition)).bytesWritten;
       }
     });
   }
@@ -185,10 +185,10 @@ export const realDisk: Disk = {
   open: (path, options) =>
     withDiskErrors(path, async () => {
       const createFlag = options?.create === true ? constants.O_CREAT : 0;
-      const truncate = options?.truncate === true ? constants.O_TRUNC : 0;
+      const truncateFlag = options?.truncate === true ? constants.O_TRUNC : 0;
       return new RealFile(
         path,
-        await open(path, constants.O_RDWR | createFlag | truncate, options?.mode ?? 0o600),
+        await open(path, constants.O_RDWR | createFlag | truncateFlag, options?.mode ?? 0o600),
       );
     }),
   readFile: (path, enoughBytes) =>

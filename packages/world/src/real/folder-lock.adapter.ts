@@ -5,7 +5,7 @@ import { connect, createServer, type Server } from 'node:net';
 import { hostname } from 'node:os';
 import { codeOf } from '../helpers.js';
 import { DiskError, type FolderLock } from '../world.js';
-import { surviveAcceptErrors } from './socket.adapter.js';
+import { ignoreAcceptErrors } from './socket.adapter.js';
 
 /*
  * An exclusive lock on a folder, across processes. Node.js has no flock(), so the lock is a listening Unix
@@ -29,7 +29,7 @@ const pollMs = 50;
  * Errors of file systems without sockets or hard links, such as shared folders of virtual machines, and FAT;
  * and of paths that are too long for a socket.
  */
-const unsupported = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EMLINK', 'ENAMETOOLONG']);
+const unsupportedCodes = new Set(['EPERM', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EINVAL', 'EMLINK', 'ENAMETOOLONG']);
 /**
  * The maximum length of a socket path on macOS, without the final zero byte. Node.js 20 cuts longer paths off
  * without an error.
@@ -60,7 +60,7 @@ export async function lockFolder(
   } catch (error) {
     server.close();
     const code = codeOf(error);
-    if (error instanceof DiskError || !unsupported.has(String(code))) throw error;
+    if (error instanceof DiskError || !unsupportedCodes.has(String(code))) throw error;
     return { unsupported: String(code), release: () => Promise.resolve() };
   } finally {
     await rm(`${directory}/${tempName}`, { force: true });
@@ -78,7 +78,7 @@ function listen(server: Server, path: string): Promise<void> {
     server.once('error', reject);
     server.listen({ path }, () => {
       server.off('error', reject);
-      surviveAcceptErrors(server);
+      ignoreAcceptErrors(server);
       resolve();
     });
   });

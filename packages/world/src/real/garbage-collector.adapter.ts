@@ -5,7 +5,7 @@ import { runInNewContext } from 'node:vm';
 type GcFunction = (options?: { readonly type: 'minor' }) => void;
 
 let gc: GcFunction | undefined;
-let session: Session | undefined;
+let inspectorSession: Session | undefined;
 
 /** Collects the young generation (minor) or the whole heap (major). */
 export function collectGarbage(type: 'minor' | 'major'): void {
@@ -20,23 +20,23 @@ export function collectGarbage(type: 'minor' | 'major'): void {
  * process, and opens no port.
  */
 export function shrinkHeap(): Promise<void> {
-  if (session === undefined) {
-    session = new (process.getBuiltinModule('node:inspector/promises').Session)();
-    session.connect();
+  if (inspectorSession === undefined) {
+    inspectorSession = new (process.getBuiltinModule('node:inspector/promises').Session)();
+    inspectorSession.connect();
   }
-  return session.post('HeapProfiler.collectGarbage');
+  return inspectorSession.post('HeapProfiler.collectGarbage');
 }
 
 /** Obtains V8's gc(), because Node.js has no other way to request a collection. */
 function exposeGc(): GcFunction {
-  return withFlag('expose-gc', () => runInNewContext('gc'));
+  return withV8Flag('expose-gc', () => runInNewContext('gc'));
 }
 
 /**
  * Sets a V8 flag temporarily. If it stayed set, V8 would reject the code cache, which was built without it
  * (scripts/build/load-program.cjs).
  */
-function withFlag<T>(name: string, work: () => T): T {
+function withV8Flag<T>(name: string, work: () => T): T {
   setFlagsFromString(`--${name}`);
   try {
     return work();

@@ -32,7 +32,7 @@ export function createInProcessNetwork(timers: Pick<Timers, 'setImmediate'>): Ne
   let connectionCount = 0;
   let nextPort = firstFreePort;
   const findFreePort = (host: string): number => {
-    for (let tried = firstFreePort; tried <= portMax; tried += 1) {
+    for (let attempt = firstFreePort; attempt <= portMax; attempt += 1) {
       const port = nextPort;
       nextPort = nextPort === portMax ? firstFreePort : nextPort + 1;
       if (!listeners.has(addressKey({ host, port }))) return port;
@@ -145,19 +145,19 @@ class ConnectionEnd implements Connection {
 
   send(parts: readonly Uint8Array[]): void {
     if (this.#isClosed) return;
-    this.otherEnd?.take({ type: 'message', data: new Uint8Array(Buffer.concat(parts)) });
+    this.otherEnd?.enqueue({ type: 'message', data: new Uint8Array(Buffer.concat(parts)) });
   }
 
   close(code: number, reason: string): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.otherEnd?.take({ type: 'close', code, reason });
+    this.otherEnd?.enqueue({ type: 'close', code, reason });
     // Drop messages that are still on their way to this end.
     this.#clearInbox();
-    this.take({ type: 'close', code, reason });
+    this.enqueue({ type: 'close', code, reason });
   }
 
-  take(delivery: Delivery): void {
+  enqueue(delivery: Delivery): void {
     if (this.#closeReported) return;
     if (delivery.type === 'message') {
       if (this.#isClosed) return;

@@ -2,7 +2,7 @@ import { type ChildProcess as NodeChild, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { Readable, Writable } from 'node:stream';
 import { codeOf } from '../helpers.js';
-import { findScriptUtility, resizeCommand, terminalCommand, terminalReport } from '../terminal-command.js';
+import { findScriptUtility, resizeCommand, terminalCommand, parseTerminalReport } from '../terminal-command.js';
 import type { ExitStatus, InteractiveProcess, Processes, Signal, TerminalSize } from '../world.js';
 import { type ChildPipes, openPipes } from './pipes.adapter.js';
 
@@ -15,28 +15,28 @@ const systemPath = '/usr/local/bin:/usr/bin:/bin';
  * Runs a command with pipes, or in a terminal that the `script` utility provides (see terminal-command.ts).
  */
 export const startInteractive: Processes['spawnInteractive'] = async (options) => {
-  const terminal = options.terminal === true;
-  if (terminal && process.platform !== 'linux')
+  const usesTerminal = options.terminal === true;
+  if (usesTerminal && process.platform !== 'linux')
     throw new Error(`a terminal needs util-linux's script, which ${process.platform} does not have`);
   const { SHELL: shell, PATH: searchPath } = options.env;
   const disk = { exists: async (file: string) => existsSync(file) };
   const argv = [options.command, ...options.args];
-  const [command = '', ...args] = terminal
+  const [command = '', ...args] = usesTerminal
     ? terminalCommand(argv, { report: reportDescriptor, shell, script: await findScriptUtility(disk, searchPath) })
     : argv;
   const pipes = await openPipes();
   try {
     const child = spawn(command, args, {
-      env: terminal ? { PATH: systemPath, ...options.env } : options.env,
+      env: usesTerminal ? { PATH: systemPath, ...options.env } : options.env,
       cwd: options.workingDirectory,
       detached: true,
-      stdio: terminal ? [...pipes.descriptors, 'pipe'] : [...pipes.descriptors],
+      stdio: usesTerminal ? [...pipes.descriptors, 'pipe'] : [...pipes.descriptors],
     });
     const exited = new Promise<ExitStatus>((resolve) => {
       child.once('exit', (exitCode, signal) => resolve({ exitCode, signal }));
     });
     const pid = await waitForSpawn(child);
-    const report = terminal ? readTerminalReport(child, exited) : Promise.resolve(undefined);
+    const report = usesTerminal ? readTerminalReport(child, exited) : Promise.resolve(undefined);
     return createProcessHandle(pipes, pid, exited, report);
   } catch (error) {
     for (const stream of [pipes.stdin, pipes.stdout, pipes.stderr]) stream.destroy();
@@ -50,7 +50,7 @@ function createProcessHandle(
   { stdin, stdout, stderr }: ChildPipes,
   pid: number,
   exited: Promise<ExitStatus>,
-  report: Promise<ReturnType<typeof terminalReport>>,
+  report: Promise<ReturnType<typeof parseTerminalReport>>,
 ): InteractiveProcess {
   stdin.on('error', () => undefined); // EPIPE: a child need not read its input.
   let commandPid: number | undefined;
@@ -115,12 +115,12 @@ async function readTerminalReport(child: NodeChild, exited: Promise<ExitStatus>)
   await Promise.race([lineRead, exited]);
   stream.destroy();
   if (stream instanceof Writable) stream.destroy();
-  return terminalReport(text);
+  return parseTerminalReport(text);
 }
 
 /** Resolves when the size is set, or the terminal is gone. */
-function resizeTerminal(terminal: string, size: TerminalSize): Promise<void> {
-  const [command = '', ...args] = resizeCommand(terminal, size);
+function resizeTerminal(terminalPath: string, size: TerminalSize): Promise<void> {
+  const [command = '', ...args] = resizeCommand(terminalPath, size);
   const child = spawn(command, args, { env: { PATH: systemPath }, stdio: 'ignore' });
   return new Promise((resolve) => {
     child.once('error', () => resolve());

@@ -79,18 +79,18 @@ interface VerifiedServer {
  * which saves both sides the exchange of certificates, half of a handshake's cost. Such a connection has no
  * certificate of the server, so the server's identity is kept with the session.
  */
-const sessions = new WeakMap<TlsMaterial, Map<string, VerifiedServer & { readonly session: Buffer }>>();
+const sessionCaches = new WeakMap<TlsMaterial, Map<string, VerifiedServer & { readonly session: Buffer }>>();
 const sessionsMax = 256;
 
-function sessionsOf(tls: TlsMaterial): Map<string, VerifiedServer & { readonly session: Buffer }> {
-  const sessionCache = sessions.get(tls) ?? new Map<string, VerifiedServer & { readonly session: Buffer }>();
+function sessionCacheOf(tls: TlsMaterial): Map<string, VerifiedServer & { readonly session: Buffer }> {
+  const sessionCache = sessionCaches.get(tls) ?? new Map<string, VerifiedServer & { readonly session: Buffer }>();
   if (sessionCache.size > sessionsMax) sessionCache.clear();
-  sessions.set(tls, sessionCache);
+  sessionCaches.set(tls, sessionCache);
   return sessionCache;
 }
 
 /** Reads the server's certificate only once, because a second read returns nothing (seen with Node.js 20). */
-function serverOf(socket: TLSSocket, tls: TlsMaterial): VerifiedServer {
+function readVerifiedServer(socket: TLSSocket, tls: TlsMaterial): VerifiedServer {
   const certificate = socket.getPeerX509Certificate();
   const expiryTimes = [Date.parse(certificate?.validTo ?? ''), credentialsOf(tls).expiresAtMs];
   return { identity: subjectOf(certificate), expiresAtMs: Math.min(...expiryTimes) };
@@ -300,7 +300,7 @@ function isTls(socket: Socket): socket is TLSSocket {
  * Components redial each other many times while a cluster starts.
  */
 async function connect(options: ConnectOptions): Promise<Connection> {
-  return upgrade(options, await openSocket(options));
+  return upgradeToWebSocket(options, await openSocket(options));
 }
 
 function abortedError({ address: { host, port } }: ConnectOptions): NetworkError {
@@ -331,7 +331,7 @@ function openSocket(options: ConnectOptions): Promise<Socket> {
   });
 }
 
-function upgrade(options: ConnectOptions, tcpSocket: Socket): Promise<Connection> {
+function upgradeToWebSocket(options: ConnectOptions, tcpSocket: Socket): Promise<Connection> {
   const { host, port } = options.address;
   return new Promise((resolve, reject) => {
     if (options.signal?.aborted) {
@@ -339,13 +339,13 @@ function upgrade(options: ConnectOptions, tcpSocket: Socket): Promise<Connection
       return reject(abortedError(options));
     }
     const authority = `${host.includes(':') ? `[${host}]` : host}:${port}`;
-    const sessionCache = sessionsOf(options.tls);
+    const sessionCache = sessionCacheOf(options.tls);
     const cachedSession = sessionCache.get(authority);
     const resumableSession = cachedSession !== undefined && Date.now() < cachedSession.expiresAtMs ? cachedSession : undefined;
     let session: Buffer | undefined;
     const settings: ClientOptions = {
       createConnection: () => {
-        const secure = connectTls({
+        const tlsSocket = connectTls({
           socket: tcpSocket,
           secureContext: credentialsOf(options.tls).context,
           session: resumableSession?.session,
@@ -353,12 +353,12 @@ function upgrade(options: ConnectOptions, tcpSocket: Socket): Promise<Connection
           servername: isIP(host) === 0 ? host : '',
         });
         // The server offers sessions right after the handshake, before the WebSocket opens.
-        secure.on('session', (offeredSession: Buffer) => {
+        tlsSocket.on('session', (offeredSession: Buffer) => {
           session = offeredSession;
         });
         // Node.js sets the request's timeout only on sockets that it opens itself. ws clears it once
         // connected.
-        return secure.setTimeout(options.timeoutMs);
+        return tlsSocket.setTimeout(options.timeoutMs);
       },
       perMessageDeflate: false,
       maxPayload: options.messageBytesMax,
@@ -374,29 +374,29 @@ function upgrade(options: ConnectOptions, tcpSocket: Socket): Promise<Connection
       reject(abortedError(options));
     };
     options.signal?.addEventListener('abort', abort, { once: true });
-    const settled = () => options.signal?.removeEventListener('abort', abort);
+    const removeAbortListener = () => options.signal?.removeEventListener('abort', abort);
     let socket: Socket | undefined;
     ws.once('upgrade', (response) => {
       socket = response.socket;
     });
     ws.once('error', (error) => {
-      settled();
+      removeAbortListener();
       // Closes the TCP socket explicitly: if the credentials were unreadable, no TLS socket owns it.
       tcpSocket.destroy();
       sessionCache.delete(authority);
-      const timeout = /timed out/i.test(error.message);
+      const isTimeout = /timed out/i.test(error.message);
       const failure = toNetworkError(error, `cannot connect to ${host}:${port}`);
-      reject(timeout ? new NetworkError('timeout', failure.message, { cause: error }) : failure);
+      reject(isTimeout ? new NetworkError('timeout', failure.message, { cause: error }) : failure);
     });
     ws.once('open', () => {
-      settled();
+      removeAbortListener();
       if (socket === undefined)
         return reject(new NetworkError('unreachable', `${host}:${port} did not upgrade`));
-      const secure = asTls(socket);
+      const tlsSocket = asTls(socket);
       const server =
-        resumableSession !== undefined && secure.isSessionReused() ? resumableSession : serverOf(secure, options.tls);
+        resumableSession !== undefined && tlsSocket.isSessionReused() ? resumableSession : readVerifiedServer(tlsSocket, options.tls);
       if (session !== undefined) sessionCache.set(authority, { ...server, session });
-      return resolve(new RealConnection(ws, secure, server.identity));
+      return resolve(new RealConnection(ws, tlsSocket, server.identity));
     });
   });
 }

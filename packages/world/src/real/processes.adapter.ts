@@ -74,10 +74,10 @@ function readNotices(pipe: NodeChild['stdio'][3], onNotice: (text: string) => bo
 /** Collects the first `bytesMax` bytes and discards the rest. */
 function collectOutput(stream: NodeJS.ReadableStream | null, bytesMax: number): () => Uint8Array {
   const chunks: Buffer[] = [];
-  let size = 0;
+  let collectedBytes = 0;
   stream?.on('data', (chunk: Buffer) => {
-    const keptPart = chunk.subarray(0, Math.max(0, bytesMax - size));
-    size += keptPart.length;
+    const keptPart = chunk.subarray(0, Math.max(0, bytesMax - collectedBytes));
+    collectedBytes += keptPart.length;
     if (keptPart.length > 0) chunks.push(keptPart);
   });
   return () => new Uint8Array(Buffer.concat(chunks));
@@ -149,10 +149,10 @@ async function readPsStat(pid: number): Promise<{ state: string; startToken: str
   return exitCode === 0 && state !== '' ? { state: state.charAt(0), startToken: startTimeParts.join(' ') } : undefined;
 }
 
-const statOf = process.platform === 'linux' ? readProcStat : readPsStat;
+const readProcessStat = process.platform === 'linux' ? readProcStat : readPsStat;
 
 async function isAlive(reference: ProcessReference): Promise<boolean> {
-  const stat = await statOf(reference.pid);
+  const stat = await readProcessStat(reference.pid);
   return (
     stat !== undefined && stat.startToken === reference.startToken && stat.state !== 'Z' && stat.state !== 'X'
   );
@@ -164,7 +164,7 @@ export const realProcesses: Processes = {
   run: runToCompletion,
   spawnInteractive: startInteractive,
   referenceOf: async (pid) => {
-    const stat = await statOf(pid);
+    const stat = await readProcessStat(pid);
     return stat === undefined ? undefined : { pid, startToken: stat.startToken };
   },
   isAlive,
@@ -172,7 +172,7 @@ export const realProcesses: Processes = {
     const toGroup = options?.group === true;
     // A group's leader need not be alive: the kernel does not reuse its id while any member lives.
     if (!toGroup && !(await isAlive(reference))) return false;
-    const stat = await statOf(reference.pid);
+    const stat = await readProcessStat(reference.pid);
     if (stat !== undefined && stat.startToken !== reference.startToken) return false;
     // After a reboot the same id may belong to another group.
     if (stat === undefined && !(await isFromCurrentBoot(reference))) return false;

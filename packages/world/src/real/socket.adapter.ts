@@ -14,6 +14,6 @@ export function resetSocket(socket: Socket | undefined): void {
  * Keeps a server running when it cannot accept a connection, for example because the process has too many
  * open files (EMFILE). Node.js reports that as an error of the server, which would crash the process.
  */
-export function surviveAcceptErrors(server: Pick<Server, 'on'>): void {
+export function ignoreAcceptErrors(server: Pick<Server, 'on'>): void {
   server.on('error', () => undefined);
 }

@@ -5,7 +5,7 @@ export const realClock: Clock = {
   monotonicMs: () => performance.now(),
 };
 
-const timer = (cancel: () => void): Timer => ({ cancel });
+const toTimer = (cancel: () => void): Timer => ({ cancel });
 
 /**
  * Longest delay that Node.js supports. Node.js treats any longer delay as 1 ms, which would run next month's
@@ -15,12 +15,12 @@ const longestDelayMs = 2 ** 31 - 1;
 
 function startTimeout(callback: () => void, delayMs: number): Timer {
   let handle: NodeJS.Timeout;
-  const wait = (remainingMs: number) => {
-    const onTimeout = remainingMs > longestDelayMs ? () => wait(remainingMs - longestDelayMs) : callback;
+  const scheduleNext = (remainingMs: number) => {
+    const onTimeout = remainingMs > longestDelayMs ? () => scheduleNext(remainingMs - longestDelayMs) : callback;
     handle = setTimeout(onTimeout, Math.min(remainingMs, longestDelayMs));
   };
-  wait(delayMs);
-  return timer(() => clearTimeout(handle));
+  scheduleNext(delayMs);
+  return toTimer(() => clearTimeout(handle));
 }
 
 /**
@@ -32,20 +32,20 @@ const sharedTickMs = 1_000;
 function startInterval(callback: () => void, periodMs: number): Timer {
   if (periodMs <= 0 || periodMs % sharedTickMs !== 0 || periodMs > longestDelayMs) {
     const handle = setInterval(callback, periodMs);
-    return timer(() => clearInterval(handle));
+    return toTimer(() => clearInterval(handle));
   }
   let handle: NodeJS.Timeout;
-  const wait = () => {
+  const scheduleNext = () => {
     const nowMs = performance.now();
     // The first call may be up to half a tick early or late.
     const nextTickAtMs = Math.round((nowMs + periodMs) / sharedTickMs) * sharedTickMs;
     handle = setTimeout(() => {
-      wait();
+      scheduleNext();
       callback();
     }, nextTickAtMs - nowMs);
   };
-  wait();
-  return timer(() => clearTimeout(handle));
+  scheduleNext();
+  return toTimer(() => clearTimeout(handle));
 }
 
 export const realTimers: Timers = {
@@ -53,17 +53,17 @@ export const realTimers: Timers = {
   setInterval: startInterval,
   setImmediate: (callback) => {
     const handle = setImmediate(callback);
-    return timer(() => clearImmediate(handle));
+    return toTimer(() => clearImmediate(handle));
   },
   sleep: (delayMs, signal) =>
     new Promise((resolve, reject) => {
       if (signal?.aborted) return reject(signal.reason);
-      const started = startTimeout(() => {
+      const timeout = startTimeout(() => {
         signal?.removeEventListener('abort', onAbort);
         resolve();
       }, delayMs);
       const onAbort = () => {
-        started.cancel();
+        timeout.cancel();
         reject(signal?.reason);
       };
       return signal?.addEventListener('abort', onAbort, { once: true });

@@ -61,7 +61,7 @@ export class SimulatedDisk {
     for (const change of survivingChanges) this.#makeDurable(change);
     this.#nameChanges = [];
     this.#filesByPath = new Map(this.#durableFilesByPath);
-    for (const file of new Set(this.#filesByPath.values())) this.#tear(file);
+    for (const file of new Set(this.#filesByPath.values())) this.#applyTornWrites(file);
   }
 
   /**
@@ -76,18 +76,18 @@ export class SimulatedDisk {
       .sort((a, b) => (a.path < b.path ? -1 : 1));
     const chosenFile = files[Math.floor(selector * files.length)];
     if (chosenFile === undefined) return undefined;
-    const { path, file, bytes: written } = chosenFile;
-    const within = (selector * files.length) % 1;
-    const position = Math.floor((within * written) / 2);
+    const { path, file, bytes: usedBytes } = chosenFile;
+    const fileFraction = (selector * files.length) % 1;
+    const position = Math.floor((fileFraction * usedBytes) / 2);
     for (const bytes of new Set([file.content, file.synced]))
-      bytes[position] = (bytes[position] ?? 0) ^ (1 << Math.floor(within * 8));
+      bytes[position] = (bytes[position] ?? 0) ^ (1 << Math.floor(fileFraction * 8));
     return { path, position };
   }
 
   /**
    * Decides for each unsynced write whether it survives completely, not at all, or in some of its sectors.
    */
-  #tear(file: FileState): void {
+  #applyTornWrites(file: FileState): void {
     const { random } = this.#kernel;
     let content: Uint8Array = file.synced.slice();
     for (const { position, data } of file.dirty) {
@@ -98,9 +98,9 @@ export class SimulatedDisk {
         continue;
       }
       const keepsPrefixOnly = roll < 0.8;
-      const stop = random.int(Math.ceil(data.byteLength / sectorBytes) + 1);
+      const prefixSectors = random.int(Math.ceil(data.byteLength / sectorBytes) + 1);
       for (let sector = 0; sector * sectorBytes < data.byteLength; sector += 1) {
-        if (keepsPrefixOnly ? sector >= stop : random.next() < 0.5) continue;
+        if (keepsPrefixOnly ? sector >= prefixSectors : random.next() < 0.5) continue;
         const start = sector * sectorBytes;
         content = overlay(content, position + start, data.subarray(start, start + sectorBytes));
       }
@@ -121,7 +121,7 @@ export class SimulatedDisk {
       writeFileAtomic: (path, data) =>
         this.#withLatency(async () => {
           this.#requireWritable(path);
-          if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
+          if (!this.isInstant) await this.#kernel.delay(this.#randomSyncMs());
           this.#requireWritable(path);
           const content = typeof data === 'string' ? new TextEncoder().encode(data) : new Uint8Array(data);
           const file = { content, synced: content.slice(), dirty: [] };
@@ -152,12 +152,12 @@ export class SimulatedDisk {
       syncDirectory: (path) =>
         this.#withLatency(async () => {
           this.#requireWritable(path);
-          if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
+          if (!this.isInstant) await this.#kernel.delay(this.#randomSyncMs());
           this.#requireWritable(path);
           const isInFolder = (name: string) => name.startsWith(`${path}/`);
-          const touches = (change: NameChange) => change.some(({ path: name }) => isInFolder(name));
-          for (const change of this.#nameChanges.filter(touches)) this.#makeDurable(change);
-          this.#nameChanges = this.#nameChanges.filter((change) => !touches(change));
+          const affectsFolder = (change: NameChange) => change.some(({ path: name }) => isInFolder(name));
+          for (const change of this.#nameChanges.filter(affectsFolder)) this.#makeDurable(change);
+          this.#nameChanges = this.#nameChanges.filter((change) => !affectsFolder(change));
         }),
       freeBytes: () => Promise.resolve(this.faults.full ? 0 : 2 ** 40),
       lock: async (path, { holder, waitMs }) => {
@@ -178,7 +178,7 @@ export class SimulatedDisk {
     return work();
   }
 
-  #syncMs(): number {
+  #randomSyncMs(): number {
     return 0.1 + this.#kernel.random.next() * this.faults.syncMsMax;
   }
 
@@ -254,18 +254,18 @@ export class SimulatedDisk {
         }),
       sync: () =>
         this.#withLatency(async () => {
-          const upTo = file.dirty.length;
+          const pendingWriteCount = file.dirty.length;
           const content = file.content;
-          if (!this.isInstant) await this.#kernel.delay(this.#syncMs());
+          if (!this.isInstant) await this.#kernel.delay(this.#randomSyncMs());
           // If the sync fails, its writes stay unsynced, and the next crash decides which of them survive.
           this.#requireWritable(path);
-          const written = file.dirty
-            .slice(0, upTo)
+          const flushedContent = file.dirty
+            .slice(0, pendingWriteCount)
             .reduce((merged, write) => overlay(merged, write.position, write.data), file.synced);
           // truncate() may have made the file longer than its last write.
-          const wasResized = file.dirty.length === upTo && written.byteLength !== content.byteLength;
-          file.synced = wasResized ? content.slice() : written;
-          file.dirty = file.dirty.slice(upTo);
+          const wasResized = file.dirty.length === pendingWriteCount && flushedContent.byteLength !== content.byteLength;
+          file.synced = wasResized ? content.slice() : flushedContent;
+          file.dirty = file.dirty.slice(pendingWriteCount);
         }),
       close: () => Promise.resolve(),
     };

@@ -12,15 +12,15 @@ export class EventQueue {
   readonly #heap = new Heap<SimEvent>({
     isBefore: (a, b) => a.atMs < b.atMs || (a.atMs === b.atMs && a.sequence < b.sequence),
   });
-  #sequence = 0;
+  #lastSequence = 0;
 
   get size(): number {
     return this.#heap.size;
   }
 
   push(atMs: number, run: () => void): SimEvent {
-    this.#sequence += 1;
-    const event: SimEvent = { atMs, sequence: this.#sequence, run };
+    this.#lastSequence += 1;
+    const event: SimEvent = { atMs, sequence: this.#lastSequence, run };
     this.#heap.push(event);
     return event;
   }

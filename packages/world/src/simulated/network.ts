@@ -13,7 +13,7 @@ import type { Kernel } from './kernel.js';
 
 /** Faults of the link from one host to another (one direction). */
 export interface WireFaults {
-  /** Nothing passes. A connection with waiting messages breaks after `stallMs`. */
+  /** Nothing passes. A connection with waiting messages breaks after `stallTimeoutMs`. */
   blocked?: boolean;
   delayMs?: number;
   jitterMs?: number;
@@ -43,7 +43,7 @@ const baseJitterMs = 0.3;
 /** Longest additional delay of a reordered or duplicated datagram. */
 const reorderDelayMaxMs = 40;
 /** A connection breaks if a message waits for longer than this, as with TCP's timeout. */
-const stallMs = 8_000;
+const stallTimeoutMs = 8_000;
 const stallCheckMs = 20;
 
 interface HostListener {
@@ -195,7 +195,7 @@ class Pipe {
   onHostCrash(host: string): void {
     for (const end of [this.client, this.server]) {
       if (end.host !== host) continue;
-      end.vanish();
+      end.closeSilently();
       this.otherEnd(end).breakLater();
     }
   }
@@ -287,7 +287,7 @@ class ConnectionEnd implements Connection {
         this.#kernel.scheduleOn(this.host, 0, () => this.#handlers?.drain());
         return;
       }
-      if (this.#kernel.nowMs - this.#stalledSinceMs > stallMs) {
+      if (this.#kernel.nowMs - this.#stalledSinceMs > stallTimeoutMs) {
         this.#finishClose(1006, 'the link is broken');
         this.#pipe.otherEnd(this).breakLater();
         return;
@@ -354,7 +354,7 @@ class ConnectionEnd implements Connection {
   }
 
   /** The host of this end is gone: no handler is called any more. */
-  vanish(): void {
+  closeSilently(): void {
     this.#closeStatus = { code: 1006, reason: '' };
     this.#closeReported = true;
     this.#handlers = undefined;

@@ -128,17 +128,17 @@ export class SimulatedProcesses {
 class OutputBuffer implements AsyncIterable<Uint8Array> {
   readonly #chunks: Uint8Array[] = [];
   #hasEnded = false;
-  #wake: () => void = () => {};
+  #wakeReader: () => void = () => {};
 
   push(chunk: Uint8Array): void {
     if (this.#hasEnded) return;
     this.#chunks.push(chunk);
-    this.#wake();
+    this.#wakeReader();
   }
 
   end(): void {
     this.#hasEnded = true;
-    this.#wake();
+    this.#wakeReader();
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
@@ -148,7 +148,7 @@ class OutputBuffer implements AsyncIterable<Uint8Array> {
       else if (this.#hasEnded) return;
       else
         await new Promise<void>((resolve) => {
-          this.#wake = resolve;
+          this.#wakeReader = resolve;
         });
     }
   }

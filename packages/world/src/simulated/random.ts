@@ -13,12 +13,12 @@ export class SeededRandom implements Random {
   #counter = 1;
 
   /**
-   * `stream` derives independent generators from one seed: the numbers that one host
+   * `streamName` derives independent generators from one seed: the numbers that one host
    * draws do not affect another host.
    */
-  constructor(seed: number, stream: string) {
+  constructor(seed: number, streamName: string) {
     let hash = 0x811c9dc5 ^ seed;
-    for (const byte of new TextEncoder().encode(stream)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
+    for (const byte of new TextEncoder().encode(streamName)) hash = Math.imul(hash ^ byte, 0x01000193) >>> 0;
     this.#a = seed >>> 0;
     this.#b = hash;
     this.#c = (seed / 2 ** 32) >>> 0;

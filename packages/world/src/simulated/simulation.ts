@@ -23,7 +23,7 @@ interface Host {
   readonly processes: SimulatedProcesses;
   /** Incremented by each crash, which invalidates the events scheduled before it. */
   incarnation: number;
-  up: boolean;
+  isUp: boolean;
   isPaused: boolean;
   /** Events that came due during the pause, in order. */
   deferredEvents: (() => void)[];
@@ -74,7 +74,7 @@ export class Simulation {
   /** Starts the host, or restarts it after a crash, and returns its world. */
   world(name: string): World {
     const host = this.#ensureHost(name);
-    host.up = true;
+    host.isUp = true;
     const { incarnation } = host;
     const schedule = (delayMs: number, run: () => void): SimEvent =>
       this.#scheduleOn(host, incarnation, delayMs, run);
@@ -121,7 +121,7 @@ export class Simulation {
   crash(name: string): void {
     const host = this.#ensureHost(name);
     host.incarnation += 1;
-    host.up = false;
+    host.isUp = false;
     host.isPaused = false;
     host.deferredEvents = [];
     this.network.crash(name);
@@ -144,7 +144,7 @@ export class Simulation {
   }
 
   isUp(name: string): boolean {
-    return this.#ensureHost(name).up;
+    return this.#ensureHost(name).isUp;
   }
 
   /** Shifts the wall clock; the monotonic clock is not affected. */
@@ -193,7 +193,7 @@ export class Simulation {
       disk: new SimulatedDisk(kernel),
       processes: new SimulatedProcesses(kernel),
       incarnation: 0,
-      up: false,
+      isUp: false,
       isPaused: false,
       deferredEvents: [],
       wallOffsetMs: 0,
@@ -228,7 +228,7 @@ export class Simulation {
         return now();
       },
       random,
-      isUp: (name) => this.#ensureHost(name).up,
+      isUp: (name) => this.#ensureHost(name).isUp,
       schedule: (delayMs, run) => void this.#queue.push(this.#nowMs + delayMs, run),
       scheduleOn,
       delay: (delayMs) => (hostName === undefined ? Promise.resolve() : delayOn(hostName, delayMs)),

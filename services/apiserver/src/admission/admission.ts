@@ -34,7 +34,7 @@ export class Admission {
       validate: createPhaseLookup('validate', plugins, observer),
       connect: createPhaseLookup('connect', plugins, observer),
     };
-    this.#reservingPlugins = plugins.filter(({ turn, reserve }) => turn !== undefined || reserve !== undefined);
+    this.#reservingPlugins = plugins.filter(({ lockKey, reserve }) => lockKey !== undefined || reserve !== undefined);
   }
 
   #isUnconfigured(configuredBy: KindInfo | undefined, kind: KindInfo): boolean {
@@ -90,8 +90,8 @@ export class Admission {
     const isSubresourceRequest = bodyKind !== undefined;
     const runsAllPlugins = method === 'connect' || (!isSubresourceRequest && scope.skipsWebhooks !== true);
     let shouldReinvoke = false;
-    const startedMs = clock.monotonicMs();
-    let sinceMs = startedMs;
+    const phaseStartedAtMs = clock.monotonicMs();
+    let stepStartedAtMs = phaseStartedAtMs;
     for (const step of phase.steps) {
       if (!runsAllPlugins && step.seesRequests !== isSubresourceRequest) continue;
       if (this.#isUnconfigured(step.configuredBy, kind)) {
@@ -103,27 +103,27 @@ export class Admission {
         // Await only real promises. Most plugins return immediately, and each await costs time.
         if ((result instanceof Promise ? await result : result) === 'again') shouldReinvoke = true;
       } catch (error) {
-        step.rejected((clock.monotonicMs() - sinceMs) / 1000);
-        phase.rejected((clock.monotonicMs() - startedMs) / 1000);
+        step.rejected((clock.monotonicMs() - stepStartedAtMs) / 1000);
+        phase.rejected((clock.monotonicMs() - phaseStartedAtMs) / 1000);
         throw error;
       }
       const nowMs = clock.monotonicMs();
-      step.accepted((nowMs - sinceMs) / 1000);
-      sinceMs = nowMs;
+      step.accepted((nowMs - stepStartedAtMs) / 1000);
+      stepStartedAtMs = nowMs;
     }
-    phase.accepted((sinceMs - startedMs) / 1000);
+    phase.accepted((stepStartedAtMs - phaseStartedAtMs) / 1000);
     return shouldReinvoke;
   }
 
   /**
    * Calls `write` with the conditions and writes that the plugins add to its transaction, such as a quota's
-   * usage. Writes with the same key from `turn` run one after the other.
+   * usage. Writes with the same key from `lockKey` run one after the other.
    */
   async withReservations<T>(attributes: Attributes, write: (companions: Companions) => Promise<T>): Promise<T> {
     for (const plugin of this.#reservingPlugins) {
-      if (plugin.turn === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind)) continue;
-      const key = await plugin.turn(attributes);
-      if (key !== undefined) return this.#mutex.take(key, async () => write(await this.#reserve(attributes)));
+      if (plugin.lockKey === undefined || this.#isUnconfigured(plugin.configuredBy, attributes.kind)) continue;
+      const key = await plugin.lockKey(attributes);
+      if (key !== undefined) return this.#mutex.runExclusive(key, async () => write(await this.#reserve(attributes)));
     }
     return write(await this.#reserve(attributes));
   }
@@ -155,7 +155,7 @@ export function mergeCompanions(first: Companions, second: Companions): Companio
 class KeyedMutex {
   readonly #lastByKey = new Map<string, Promise<unknown>>();
 
-  async take<T>(key: string, work: () => Promise<T>): Promise<T> {
+  async runExclusive<T>(key: string, work: () => Promise<T>): Promise<T> {
     const previousWork = this.#lastByKey.get(key) ?? Promise.resolve();
     const result = previousWork.then(work, work);
     this.#lastByKey.set(key, result);

@@ -82,7 +82,7 @@ export interface AdmissionPlugin {
    * Returns a key if concurrent writes would compete for the same reservation. This server runs
    * writes with equal keys one at a time.
    */
-  turn?(attributes: Attributes): Promise<string | undefined>;
+  lockKey?(attributes: Attributes): Promise<string | undefined>;
 }
 
 // biome-ignore lint/suspicious/noConfusingVoidType: most plugins have nothing to say.

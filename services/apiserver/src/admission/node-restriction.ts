@@ -202,8 +202,8 @@ function restrictOwnNode(nodeName: string, write: NodeWrite, forbiddenError: Err
       throw forbiddenError(`node "${nodeName}" is not allowed to set the following labels: ${forbiddenKeys.join(', ')}`);
   }
   if (old === undefined) return;
-  const source = newNode.spec?.configSource;
-  if (source !== undefined && !deepEqual(source, old.spec?.configSource))
+  const configSource = newNode.spec?.configSource;
+  if (configSource !== undefined && !deepEqual(configSource, old.spec?.configSource))
     throw forbiddenError(`node "${nodeName}" is not allowed to update configSource to a new non-nil configSource`);
   if (!deepEqual(newNode.spec?.taints ?? [], old.spec?.taints ?? []))
     throw forbiddenError(`node "${nodeName}" is not allowed to modify taints`);
@@ -223,10 +223,10 @@ function forbiddenLabels(newLabels: Labels, old: Labels): string[] {
 
 function isForbiddenLabel(key: string): boolean {
   const domain = key.includes('/') ? key.slice(0, key.indexOf('/')) : '';
-  const within = (parent: string) => domain === parent || domain.endsWith(`.${parent}`);
-  if (within(restrictedLabelDomain)) return true;
-  if (!within('kubernetes.io') && !within('k8s.io')) return false;
-  return !kubeletLabels.has(key) && !kubeletLabelDomains.some(within);
+  const isInDomain = (parent: string) => domain === parent || domain.endsWith(`.${parent}`);
+  if (isInDomain(restrictedLabelDomain)) return true;
+  if (!isInDomain('kubernetes.io') && !isInDomain('k8s.io')) return false;
+  return !kubeletLabels.has(key) && !kubeletLabelDomains.some(isInDomain);
 }
 
 function restrictPvc(nodeName: string, write: NodeWrite, forbiddenError: ErrorFactory): void {
@@ -286,6 +286,6 @@ export function assertTokenForOwnPod(
   const verb = 'request-serviceaccounts-token-audience';
   if (authorizer.allows(user, { verb, group: '', resource: audience, subresource: '', namespace, name }))
     return;
-  const who = `${user.name} is not authorized to request tokens for this audience`;
-  throw forbiddenError(`audience ${JSON.stringify(audience)} not found in pod spec volume, ${who}`);
+  const notAuthorized = `${user.name} is not authorized to request tokens for this audience`;
+  throw forbiddenError(`audience ${JSON.stringify(audience)} not found in pod spec volume, ${notAuthorized}`);
 }

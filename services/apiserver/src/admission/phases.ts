@@ -28,7 +28,7 @@ export function createPhaseLookup(
   observer: AdmissionObserver,
 ): (attributes: ReviewedAttributes) => Phase {
   const type = method === 'admit' ? 'admit' : 'validate';
-  const select = ({ kind, operation }: ReviewedAttributes): Phase => ({
+  const buildPhase = ({ kind, operation }: ReviewedAttributes): Phase => ({
     accepted: observer.phase({ type, operation, rejected: 'false' }),
     rejected: observer.phase({ type, operation, rejected: 'true' }),
     steps: plugins
@@ -51,7 +51,7 @@ export function createPhaseLookup(
     const phases = phasesByKind.get(kind) ?? new Map<Operation, Phase>();
     const cached = phases.get(operation);
     if (cached !== undefined) return cached;
-    const phase = select(attributes);
+    const phase = buildPhase(attributes);
     phasesByKind.set(kind, phases.set(operation, phase));
     return phase;
   };

@@ -46,16 +46,16 @@ import { automanagedLabel, customPriority, isBuiltIn, buildLocalApiServices, api
 
 /** Extension servers are checked this often even if nothing changes, like in kube-aggregator. */
 const recheckIntervalMs = 30_000;
-const trustCheckMs = 60_000;
+const authConfigMapSyncMs = 60_000;
 /** Debounce delay between a CRD change and the registration of its APIService. */
 const registerDelayMs = 200;
 const workers = 4;
 
 /** Special queue keys. They cannot collide with names of APIServices, which contain a dot. */
-const trustKey = 'trust';
+const authConfigMapKey = 'trust';
 const registerKey = 'register';
 
-const trustRef = {
+const authConfigMapRef = {
   kind: configMapKind,
   namespace: 'kube-system',
   name: 'extension-apiserver-authentication',
@@ -82,7 +82,7 @@ export class ApiServices {
   readonly #queue: WorkQueue;
   /** By the name of the APIService. */
   readonly #extensions = new Map<string, Extension>();
-  #unfollow: (() => void)[] = [];
+  #unsubscribes: (() => void)[] = [];
   #synced = false;
   #mayPublish = false;
   #documentCache: { readonly custom: CustomDocuments; readonly all: CustomDocuments } | undefined;
@@ -105,14 +105,14 @@ export class ApiServices {
     const { world } = this.#dependencies.context;
     const follow = (kind: KindInfo, onChange: (object: KubeObject | undefined) => void) =>
       followCache(world, this.#dependencies.apiObjects.storage.cache(kind), onChange);
-    this.#unfollow = [
+    this.#unsubscribes = [
       follow(apiServiceKind, () => this.#sync()),
       follow(serviceKind, (object) =>
-        this.#serviceChanged(object?.metadata.namespace, object?.metadata.name),
+        this.#onServiceChange(object?.metadata.namespace, object?.metadata.name),
       ),
       follow(endpointSliceKind, (object) => {
         const { namespace, labels } = object?.metadata ?? {};
-        this.#serviceChanged(namespace, labels?.['kubernetes.io/service-name']);
+        this.#onServiceChange(namespace, labels?.['kubernetes.io/service-name']);
       }),
       follow(crdKind, () => this.#queue.addAfter(registerKey, registerDelayMs)),
     ];
@@ -125,13 +125,13 @@ export class ApiServices {
    */
   startPublishing(): void {
     this.#mayPublish = true;
-    this.#queue.add(trustKey);
+    this.#queue.add(authConfigMapKey);
     this.#queue.add(registerKey);
   }
 
   stop(): void {
     this.#queue.stop();
-    for (const unfollow of this.#unfollow) unfollow();
+    for (const unsubscribe of this.#unsubscribes) unsubscribe();
     for (const { server } of this.#extensions.values()) server.close();
   }
 
@@ -148,8 +148,8 @@ export class ApiServices {
   /**
    * Adds the groups of extension servers to those that this server serves, in the order of their priorities.
    */
-  discoveryVersions(served: readonly GroupVersion[]): readonly (GroupVersion | RemoteVersion)[] {
-    if (this.#extensions.size === 0) return served;
+  discoveryVersions(servedVersions: readonly GroupVersion[]): readonly (GroupVersion | RemoteVersion)[] {
+    if (this.#extensions.size === 0) return servedVersions;
     const remoteVersions = [...this.#extensions.values()].map(({ apiService, resources }) => {
       const {
         group = '',
@@ -167,7 +167,7 @@ export class ApiServices {
         b.versionPriority - a.versionPriority ||
         compareVersions(a.version, b.version),
     );
-    const localVersions = served.filter(({ group, version }) => !this.#extensions.has(`${version}.${group}`));
+    const localVersions = servedVersions.filter(({ group, version }) => !this.#extensions.has(`${version}.${group}`));
     const isBuiltInVersion = ({ group, version }: GroupVersion) => isBuiltIn(`${version}.${group}`);
     const outranksCrds = (groupVersion: (typeof remoteVersions)[number]) =>
       groupVersion.groupPriorityMinimum > customPriority.group;
@@ -208,7 +208,7 @@ export class ApiServices {
         continue;
       }
       const isRemote = apiService.spec?.service !== undefined && !isBuiltIn(name);
-      if (isRemote) this.#extensions.set(name, new Extension(apiService, this.#server(apiService)));
+      if (isRemote) this.#extensions.set(name, new Extension(apiService, this.#createServer(apiService)));
       if (isRemote || (apiService.status?.conditions ?? []).every(({ reason }) => reason !== availableLocally.reason))
         this.#queue.add(name);
     }
@@ -216,14 +216,14 @@ export class ApiServices {
     this.#synced = true;
   }
 
-  #serviceChanged(namespace: string | undefined, name: string | undefined): void {
+  #onServiceChange(namespace: string | undefined, name: string | undefined): void {
     for (const [key, { apiService }] of this.#extensions) {
       const { service } = apiService.spec ?? {};
       if (service?.namespace === namespace && service?.name === name) this.#queue.add(key);
     }
   }
 
-  #server(apiService: APIService): ExtensionServer {
+  #createServer(apiService: APIService): ExtensionServer {
     const { service, caBundle, insecureSkipTLSVerify = false } = apiService.spec ?? {};
     const { name = '', namespace = '', port = defaultPort } = service ?? {};
     return new ExtensionServer({
@@ -259,9 +259,9 @@ export class ApiServices {
   }
 
   async #reconcile(key: string): Promise<ReconcileResult | undefined> {
-    if (key === trustKey) {
+    if (key === authConfigMapKey) {
       await this.#publishAuthConfigMap();
-      return { requeueAfterMs: trustCheckMs };
+      return { requeueAfterMs: authConfigMapSyncMs };
     }
     if (key === registerKey) return this.#mayPublish ? this.#register() : undefined;
     const extension = this.#extensions.get(key);
@@ -320,7 +320,7 @@ export class ApiServices {
   async #publishAuthConfigMap(): Promise<void> {
     const { apiObjects, clientCaPem, frontProxy, context } = this.#dependencies;
     const { world } = context;
-    const { kind, namespace, name } = trustRef;
+    const { kind, namespace, name } = authConfigMapRef;
     const localCredentials = { clientCaPem, frontProxy };
     const existingConfigMap = await apiObjects.storage.get(kind, namespace, name);
     const dataOf = (object: KubeObject | undefined) =>
@@ -330,7 +330,7 @@ export class ApiServices {
       await apiObjects.create(serverScope(world), kind, namespace, object);
       return;
     }
-    await apiObjects.mutate(serverScope(world), trustRef, '', (object) => {
+    await apiObjects.mutate(serverScope(world), authConfigMapRef, '', (object) => {
       Reflect.set(object, 'data', dataOf(object));
     });
   }

@@ -32,23 +32,23 @@ export function checkService(
   slices: readonly EndpointSlice[],
 ): Availability | undefined {
   const { name = '', namespace = '', port = defaultPort } = spec?.service ?? {};
-  const where = `service/${name} in "${namespace}"`;
+  const serviceLabel = `service/${name} in "${namespace}"`;
   const unavailable = (reason: string, message: string): Availability => ({
     status: 'False',
     reason,
     message,
   });
-  if (service === undefined) return unavailable('ServiceNotFound', `${where} is not present`);
+  if (service === undefined) return unavailable('ServiceNotFound', `${serviceLabel} is not present`);
   if ((service.spec?.type ?? 'ClusterIP') !== 'ClusterIP') return undefined;
   const matchingPort = (service.spec?.ports ?? []).find((servicePort) => servicePort.port === port);
   if (matchingPort === undefined)
-    return unavailable('ServicePortError', `${where} is not listening on port ${port}`);
-  if (slices.length === 0) return unavailable('EndpointsNotFound', `cannot find endpointslices for ${where}`);
+    return unavailable('ServicePortError', `${serviceLabel} is not listening on port ${port}`);
+  if (slices.length === 0) return unavailable('EndpointsNotFound', `cannot find endpointslices for ${serviceLabel}`);
   const portName = matchingPort.name ?? '';
   if (slices.some((slice) => hasEndpoint(slice, portName))) return undefined;
   return unavailable(
     'MissingEndpoints',
-    `endpointslices for ${where} have no addresses with port name "${portName}"`,
+    `endpointslices for ${serviceLabel} have no addresses with port name "${portName}"`,
   );
 }
 

@@ -71,7 +71,7 @@ export class ExtensionServer {
   }
 
   /** A signal for send() that aborts after this time. */
-  timeout(milliseconds: number): AbortSignal {
+  timeoutSignal(milliseconds: number): AbortSignal {
     return AbortSignal.timeout(milliseconds);
   }
 
@@ -93,13 +93,13 @@ export class ExtensionServer {
 
   #startRequest({ method, path, headers, body, signal, upgrade }: ExtensionRequest) {
     const lengthHeader = body instanceof Uint8Array && body.length > 0 ? { 'content-length': body.length } : {};
-    const upgrades = upgrade === undefined ? {} : { connection: 'Upgrade', upgrade };
-    const sent = Object.fromEntries(
-      Object.entries({ host: this.#options.serverName, ...headers, ...lengthHeader, ...upgrades }).map(
+    const upgradeHeaders = upgrade === undefined ? {} : { connection: 'Upgrade', upgrade };
+    const requestHeaders = Object.fromEntries(
+      Object.entries({ host: this.#options.serverName, ...headers, ...lengthHeader, ...upgradeHeaders }).map(
         ([name, value]) => [name, typeof value === 'object' ? [...value] : value],
       ),
     );
-    const request: ClientRequest = httpRequest({ method, path, headers: sent, agent: this.#agent });
+    const request: ClientRequest = httpRequest({ method, path, headers: requestHeaders, agent: this.#agent });
     const onAbort = () =>
       request.destroy(signal.reason instanceof Error ? signal.reason : new Error('the client has gone'));
     const response = new Promise<ExtensionResponse>((resolve, reject) => {
@@ -125,7 +125,7 @@ export class ExtensionServer {
     const { host, port, stream, done } = await dial();
     const rawSocket = stream === undefined ? connect({ host, port }) : new WireDuplex(stream);
     return new Promise((resolve, reject) => {
-      const secure = connectTls({
+      const tlsSocket = connectTls({
         socket: rawSocket,
         servername: serverName,
         cert: frontProxy.certPem,
@@ -136,24 +136,24 @@ export class ExtensionServer {
       });
       const fail = (error: Error) => {
         timer.cancel();
-        secure.destroy();
+        tlsSocket.destroy();
         reject(error);
       };
       const onTimeout = () =>
         fail(new Error(`no TLS connection to ${host}:${port} within ${connectTimeoutMs} ms`));
       const timer = world.timers.setTimeout(onTimeout, connectTimeoutMs);
       rawSocket.on('error', fail);
-      secure.on('error', fail);
-      secure.once('close', () => {
+      tlsSocket.on('error', fail);
+      tlsSocket.once('close', () => {
         rawSocket.destroy();
         done();
       });
-      secure.once('secureConnect', () => {
+      tlsSocket.once('secureConnect', () => {
         timer.cancel();
         const certificateError = insecureSkipTlsVerify
           ? undefined
-          : certificateErrorText(secure, { name: serverName, caPem });
-        if (certificateError === undefined) resolve(secure);
+          : certificateErrorText(tlsSocket, { name: serverName, caPem });
+        if (certificateError === undefined) resolve(tlsSocket);
         else fail(new Error(certificateError));
       });
     });

@@ -89,7 +89,7 @@ export class Extension {
 
   async #httpGet(path: string): Promise<{ readonly code: number; readonly text: string }> {
     const headers = { accept: 'application/json', ...identityHeaders(aggregatorUser) };
-    const signal = this.server.timeout(responseTimeoutMs);
+    const signal = this.server.timeoutSignal(responseTimeoutMs);
     const body = new Uint8Array(0);
     const response = await this.server.send({ method: 'GET', path, headers, body, signal });
     return { code: response.code, text: await readText(response) };

@@ -1,7 +1,7 @@
 import { X509Certificate } from 'node:crypto';
 import { FlagError } from '@kubelab/component';
 import { loadTls } from '@kubelab/pki/files';
-import { encodeHeaderValue, survivesHeader, type TlsMaterial, type World } from '@kubelab/world';
+import { encodeHeaderValue, isHeaderSafe, type TlsMaterial, type World } from '@kubelab/world';
 import type { UserInfo } from '../request/scope.js';
 
 /** Values of kube-apiserver's flags. Empty if not set. */
@@ -38,7 +38,7 @@ const extraPrefix = 'X-Remote-Extra-';
  */
 export function hasHeaderSafeNames({ name, uid = '', groups, extra = {} }: UserInfo): boolean {
   const optionalValues = [uid, ...Object.values(extra).flat()].filter((text) => text !== '');
-  return [name, ...groups, ...optionalValues].every(survivesHeader);
+  return [name, ...groups, ...optionalValues].every(isHeaderSafe);
 }
 
 /**

@@ -53,8 +53,8 @@ export function isBuiltIn(name: string): boolean {
  * The APIServices of everything that this server serves itself. The apiregistration.k8s.io group itself has
  * no APIService.
  */
-export function buildLocalApiServices(served: readonly GroupVersion[]): APIService[] {
-  return served
+export function buildLocalApiServices(servedVersions: readonly GroupVersion[]): APIService[] {
+  return servedVersions
     .filter(({ group }) => group !== registrationGroup)
     .map(({ group, version }) => {
       const isCustom = !isBuiltIn(apiServiceName({ group, version }));

@@ -2,7 +2,7 @@ import { textReply } from '../endpoints/negotiate.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { discardBody, collectBody } from '../request/gather.js';
 import { hopByHopHeaders, isIdentityHeader } from '../request/headers.js';
-import { searchOf } from '../request/request-info.js';
+import { queryStringOf } from '../request/request-info.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';
 import { hasHeaderSafeNames, identityHeaders } from './front-proxy.js';
 
@@ -10,7 +10,7 @@ import { hasHeaderSafeNames, identityHeaders } from './front-proxy.js';
 const bufferedBytesMax = 128 * 1024;
 
 /** Hop-by-hop headers and credentials, which are not forwarded. */
-const withheldHeaders = new Set([
+const strippedHeaders = new Set([
   ...hopByHopHeaders,
   // The response is compressed for the client by this server.
   'accept-encoding',
@@ -20,7 +20,7 @@ const withheldHeaders = new Set([
 ]);
 
 const isForwarded = (name: string) =>
-  !withheldHeaders.has(name) && !isIdentityHeader(name) && !name.startsWith('impersonate-');
+  !strippedHeaders.has(name) && !isIdentityHeader(name) && !name.startsWith('impersonate-');
 
 /**
  * Whether the extension server might parse the path into a different name or namespace than the one that was
@@ -30,7 +30,7 @@ const isForwarded = (name: string) =>
 const isAmbiguousPath = (path: string) => /[?#]|%2f|\/\/|\/(\.|%2e){1,2}(\/|$)/i.test(path);
 
 /** The response of kube-aggregator if an APIService is not available. */
-export function unavailable(why = 'service unavailable'): ApiReply {
+export function unavailableReply(why = 'service unavailable'): ApiReply {
   return textReply(503, `${why}\n`);
 }
 
@@ -48,14 +48,14 @@ export async function relayToExtension(server: ExtensionServer, call: ApiCall, i
   try {
     response = await server.send({
       method: call.method,
-      path: `${call.path}${call.search ?? searchOf(call.query)}`,
+      path: `${call.path}${call.search ?? queryStringOf(call.query)}`,
       headers: { ...Object.fromEntries(forwardedHeaders), ...identityHeaders(call.user) },
       body: call.bodyStream ?? call.body,
       signal: call.signal,
       upgrade: call.upgrade === undefined ? undefined : call.headers.upgrade,
     });
   } catch (error) {
-    return unavailable(`error trying to reach service: ${error instanceof Error ? error.message : error}`);
+    return unavailableReply(`error trying to reach service: ${error instanceof Error ? error.message : error}`);
   }
   const { code, body, upgrade } = response;
   if (upgrade !== undefined) return { code: 101, headers: {}, body: new Uint8Array(0), upgrade };
@@ -66,7 +66,7 @@ export async function relayToExtension(server: ExtensionServer, call: ApiCall, i
     return textReply(502, 'the backend attempted to redirect this request, which is not permitted\n');
   }
   const headers = Object.fromEntries(
-    Object.entries(response.headers).filter(([name]) => !withheldHeaders.has(name)),
+    Object.entries(response.headers).filter(([name]) => !strippedHeaders.has(name)),
   );
   if (isLongRunning) return { code, headers, body };
   const length = Number(response.headers['content-length'] ?? Number.POSITIVE_INFINITY);

@@ -3,7 +3,7 @@ import { isObject } from '@kubelab/api';
 /** A resource in aggregated discovery (apidiscovery.k8s.io/v2, APIResourceDiscovery). */
 type DiscoveredResource = Record<string, unknown> & { subresources?: object[] };
 
-const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
+const stringOrEmpty = (value: unknown): string => (typeof value === 'string' ? value : '');
 
 /**
  * Converts the APIResourceList of an extension server to the form of aggregated discovery. Returns undefined
@@ -18,29 +18,29 @@ export function toDiscoveredResources(
   const resourcesByName = new Map<string, DiscoveredResource>();
   const apiResources = document.resources.filter(isObject).filter(({ name }) => typeof name === 'string');
   const responseKindOf = (apiResource: Record<string, unknown>) => ({
-    group: textOf(apiResource.group) || group,
-    version: textOf(apiResource.version) || version,
-    kind: textOf(apiResource.kind),
+    group: stringOrEmpty(apiResource.group) || group,
+    version: stringOrEmpty(apiResource.version) || version,
+    kind: stringOrEmpty(apiResource.kind),
   });
-  const scope = (apiResource: Record<string, unknown>) =>
+  const scopeOf = (apiResource: Record<string, unknown>) =>
     apiResource.namespaced === true ? 'Namespaced' : 'Cluster';
-  const isSubresource = ({ name }: Record<string, unknown>) => textOf(name).includes('/');
+  const isSubresource = ({ name }: Record<string, unknown>) => stringOrEmpty(name).includes('/');
   for (const apiResource of apiResources.filter((resource) => !isSubresource(resource)))
-    resourcesByName.set(textOf(apiResource.name), {
-      resource: textOf(apiResource.name),
+    resourcesByName.set(stringOrEmpty(apiResource.name), {
+      resource: stringOrEmpty(apiResource.name),
       responseKind: responseKindOf(apiResource),
-      scope: scope(apiResource),
-      singularResource: textOf(apiResource.singularName),
+      scope: scopeOf(apiResource),
+      singularResource: stringOrEmpty(apiResource.singularName),
       verbs: apiResource.verbs ?? [],
       ...(apiResource.shortNames === undefined ? {} : { shortNames: apiResource.shortNames }),
       ...(apiResource.categories === undefined ? {} : { categories: apiResource.categories }),
     });
   for (const apiResource of apiResources.filter(isSubresource)) {
-    const [resource = '', subresource = ''] = textOf(apiResource.name).split('/');
+    const [resource = '', subresource = ''] = stringOrEmpty(apiResource.name).split('/');
     // A subresource can exist without its resource.
     const parent = resourcesByName.get(resource) ?? {
       resource,
-      scope: scope(apiResource),
+      scope: scopeOf(apiResource),
       singularResource: '',
       verbs: [],
     };

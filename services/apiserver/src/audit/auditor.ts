@@ -5,7 +5,7 @@ import type { Attributes } from '../auth/attributes.js';
 import { attributesOf } from '../auth/authorize-request.js';
 import { holdWhileReading, releaseOnClose } from '../endpoints/held-streams.js';
 import type { ApiCall, ApiReply, CallHead } from '../request/contract.js';
-import { type RequestInfo, parseRequestInfo, searchOf } from '../request/request-info.js';
+import { type RequestInfo, parseRequestInfo, queryStringOf } from '../request/request-info.js';
 import type { Annotate, UserInfo } from '../request/scope.js';
 import { type AuditConfig, type AuditRule, auditApiVersion, type Stage } from './contract.js';
 import {
@@ -46,7 +46,7 @@ export class Auditor {
   }
 
   /** Writes the only event of a request with invalid credentials. */
-  async unauthorized(call: CallHead): Promise<void> {
+  async recordUnauthorized(call: CallHead): Promise<void> {
     const status = { kind: 'Status', status: 'Failure', message: 'Unauthorized', reason: 'Unauthorized' };
     const audit = this.begin(call, parseRequestInfo(call.method, call.path, call.query), undefined);
     await audit?.write('ResponseStarted', { responseStatus: responseStatusOf(401, status) });
@@ -129,7 +129,7 @@ export class RequestAudit {
       level: this.#rule.level,
       auditID: auditIdOf(call),
       stage,
-      requestURI: `${call.path}${call.search ?? searchOf(call.query)}`,
+      requestURI: `${call.path}${call.search ?? queryStringOf(call.query)}`,
       verb: info.verb,
       user: auditUserOf(user),
       sourceIPs: sourceIps(call),
@@ -147,26 +147,26 @@ export class RequestAudit {
     const { level, omitManagedFields } = this.#rule;
     const trimForLog = (object: unknown) => (omitManagedFields ? withoutManagedFields(object) : object);
     const request = requestObjectOf(call, info);
-    const showsResponse = level === 'RequestResponse' && info.resource;
+    const logsResponse = level === 'RequestResponse' && info.resource;
     // Only deletions and subresources return a Status on success.
     const mayBeStatus = code >= 300 || info.verb === 'delete' || (info.resource && info.subresource !== '');
-    const response = showsResponse || mayBeStatus ? value?.() : undefined;
-    if (showsResponse && value !== undefined && response === undefined)
+    const response = logsResponse || mayBeStatus ? value?.() : undefined;
+    if (logsResponse && value !== undefined && response === undefined)
       this.annotate('audit.k8s.io/truncated', 'true');
     return {
       impersonatedUser: call.user === user ? undefined : auditUserOf(call.user),
       objectRef: this.#buildObjectRef(call.method === 'PATCH' ? undefined : request),
       responseStatus: responseStatusOf(code, response),
       requestObject: level === 'Metadata' ? undefined : trimForLog(request),
-      responseObject: showsResponse ? trimForLog(response) : undefined,
+      responseObject: logsResponse ? trimForLog(response) : undefined,
     };
   }
 
   /** Takes the parts that the URL lacks, such as the name, from the request's body. */
-  #buildObjectRef(sent: unknown): JsonObject | undefined {
+  #buildObjectRef(requestBody: unknown): JsonObject | undefined {
     const { info, attributes } = this.#request;
     if (!info.resource || 'path' in attributes) return undefined;
-    const metadata = isObject(sent) && isObject(sent.metadata) ? sent.metadata : {};
+    const metadata = isObject(requestBody) && isObject(requestBody.metadata) ? requestBody.metadata : {};
     const nonEmptyString = (value: unknown) => (typeof value === 'string' && value !== '' ? value : undefined);
     return {
       resource: attributes.resource,

@@ -18,8 +18,8 @@ import { servedForm } from '../storage/stored-object.js';
  * trace ID and the span ID.
  */
 export function auditIdOf({ headers, trace }: CallHead): string {
-  const sent = headers['audit-id'];
-  if (sent !== undefined && sent !== '') return sent;
+  const header = headers['audit-id'];
+  if (header !== undefined && header !== '') return header;
   return `${trace.slice(3, 11)}-${trace.slice(11, 15)}-${trace.slice(15, 19)}-${trace.slice(36, 40)}-${trace.slice(40, 52)}`;
 }
 

@@ -22,7 +22,7 @@ export class AuditLogFile implements AuditSink {
   readonly #rotation: RotationLimits;
   #pendingLines: Uint8Array[] = [];
   #pendingBytes = 0;
-  #written: Promise<void> = Promise.resolve();
+  #lastWrite: Promise<void> = Promise.resolve();
   #rotatedAtMs = 0;
 
   constructor(world: Pick<World, 'disk' | 'clock'>, path: string, rotation: RotationLimits) {
@@ -43,10 +43,10 @@ export class AuditLogFile implements AuditSink {
     if (this.#pendingBytes > pendingBytesMax) return Promise.reject(new Error('the disk is too slow'));
     const bytes = Buffer.from(line);
     const append = () => this.#append();
-    if (this.#pendingLines.length === 0) this.#written = this.#written.then(append, append);
+    if (this.#pendingLines.length === 0) this.#lastWrite = this.#lastWrite.then(append, append);
     this.#pendingLines.push(bytes);
     this.#pendingBytes += bytes.byteLength;
-    return this.#written;
+    return this.#lastWrite;
   }
 
   async #append(): Promise<void> {

@@ -1,11 +1,11 @@
-import { type YamlNode, yamlNodes } from '@kubelab/api';
+import { type YamlNode, parseYamlNodes } from '@kubelab/api';
 import { type Disk, readUserBytes } from '@kubelab/world';
 import { parseUserFile, UserFileError } from '@kubelab/world/user-file';
 import { type AuditRule, auditApiVersion, type GroupResources, levels, stages } from './contract.js';
 
 const rulesMax = 1_000;
-const shared = ['omitStages', 'omitManagedFields'];
-const selectors = ['users', 'userGroups', 'verbs', 'resources', 'namespaces', 'nonResourceURLs'];
+const commonFields = ['omitStages', 'omitManagedFields'];
+const selectorFields = ['users', 'userGroups', 'verbs', 'resources', 'namespaces', 'nonResourceURLs'];
 
 /** Reads and validates an audit Policy file. Rejects with DiskError or UserFileError. */
 export async function readAuditPolicy(disk: Disk, path: string): Promise<AuditRule[]> {
@@ -18,9 +18,9 @@ export function parseAuditPolicy(source: string, text: string): AuditRule[] {
 }
 
 function parseRules(text: string): AuditRule[] {
-  const [root] = yamlNodes(text, { firstOnly: true });
+  const [root] = parseYamlNodes(text, { firstOnly: true });
   if (root === undefined) throw new UserFileError({}, 'there is no audit Policy');
-  const policy = new FieldReader(root, 'the Policy', ['apiVersion', 'kind', 'metadata', 'rules', ...shared]);
+  const policy = new FieldReader(root, 'the Policy', ['apiVersion', 'kind', 'metadata', 'rules', ...commonFields]);
   policy.readEnum('apiVersion', [auditApiVersion]);
   policy.readEnum('kind', ['Policy']);
   const rules = policy.readList('rules');
@@ -30,7 +30,7 @@ function parseRules(text: string): AuditRule[] {
 }
 
 function parseRule(node: YamlNode, policy: FieldReader): AuditRule {
-  const rule = new FieldReader(node, 'a rule', ['level', ...selectors, ...shared]);
+  const rule = new FieldReader(node, 'a rule', ['level', ...selectorFields, ...commonFields]);
   const resources = rule.readList('resources').map(parseResources);
   const namespaces = rule.readStrings('namespaces');
   const nonResourceURLs = rule.readStrings('nonResourceURLs');
@@ -99,15 +99,15 @@ class FieldReader {
 
   readString(name: string): string {
     const node = this.#values.get(name);
-    return node === undefined ? '' : textOf(node, name);
+    return node === undefined ? '' : requireString(node, name);
   }
 
   readStrings(name: string): string[] {
-    return this.readList(name).map((item) => textOf(item, `an item of ${name}`));
+    return this.readList(name).map((item) => requireString(item, `an item of ${name}`));
   }
 }
 
-function textOf(node: YamlNode, description: string): string {
+function requireString(node: YamlNode, description: string): string {
   if (node.is === 'scalar' && typeof node.value === 'string') return node.value;
   throw policyError(node, `${description} must be a text`);
 }

@@ -48,8 +48,8 @@ export async function authenticate(
   if (certificate !== undefined && certificate !== 'invalid') return certificate;
   const token = bearerToken(credentials);
   if (token !== undefined) {
-    const verdict = await tokens.authenticate(token);
-    return verdict.isValid ? verdict.user : undefined;
+    const result = await tokens.authenticate(token);
+    return result.isValid ? result.user : undefined;
   }
   return certificate === 'invalid' ? undefined : anonymousUser;
 }

@@ -26,8 +26,8 @@ export function authorizeRequest(
   if (decision.allowed) return;
   const { verb, group, resource, subresource, namespace, name } = attributes;
   const resourcePath = subresource === '' ? resource : `${resource}/${subresource}`;
-  const where = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
-  const why = `User "${user.name}" cannot ${verb} resource "${resourcePath}" in API group "${group}" ${where}`;
+  const scopeText = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
+  const why = `User "${user.name}" cannot ${verb} resource "${resourcePath}" in API group "${group}" ${scopeText}`;
   throw statusErrors.forbidden(
     { group, resource },
     name,
@@ -47,14 +47,14 @@ export function attributesOf(query: Query, info: RequestInfo): Attributes {
 function resourceAttributes(query: Query, info: ResourceInfo): ResourceAttributes {
   const { group, resourceName: resource, subresource, name, verb } = info;
   // A collection request that selects one name is authorized like a request for the object of that name.
-  const fieldSelector = collectionVerbs.includes(verb) ? validSelector(query.fieldSelector?.[0] ?? '') : [];
+  const fieldSelector = collectionVerbs.includes(verb) ? parseSelectorOrEmpty(query.fieldSelector?.[0] ?? '') : [];
   const selectedName = fieldSelector.find(({ field, equal }) => field === 'metadata.name' && equal)?.value ?? '';
   const namespace = resource === 'namespaces' && name !== '' ? name : info.namespace;
   return { verb, group, resource, subresource, namespace, name: name || selectedName, fieldSelector };
 }
 
 /** Treats a malformed selector as empty. The endpoint rejects it later. */
-function validSelector(text: string): ReturnType<typeof parseFieldSelector> {
+function parseSelectorOrEmpty(text: string): ReturnType<typeof parseFieldSelector> {
   try {
     return parseFieldSelector(text);
   } catch (error) {

@@ -11,7 +11,7 @@ export type { Attributes } from './attributes.js';
 /** Members of this group may do everything, regardless of roles. */
 export const mastersGroup = 'system:masters';
 /** The permissions of a node follow from its pods, and cannot be listed as rules. */
-export const unlistedNodeRules = 'node authorizer does not support user rule resolution';
+export const nodeRulesError = 'node authorizer does not support user rule resolution';
 
 export const authorizationModes = ['Node', 'RBAC', 'AlwaysAllow', 'AlwaysDeny'] as const;
 export type AuthorizationMode = (typeof authorizationModes)[number];
@@ -78,7 +78,7 @@ export class Authorizer {
   ruleErrors(user: UserInfo, namespace: string): string[] {
     const { errors } = this.#rbac.rulesFor(user, namespace);
     const isNode = this.#modes.includes('Node') && nodeNameOf(user) !== undefined;
-    return isNode ? [unlistedNodeRules, ...errors] : errors;
+    return isNode ? [nodeRulesError, ...errors] : errors;
   }
 
   /**

@@ -14,7 +14,7 @@ import { aggregatedRoles, clusterRoles, leaderElectionRules } from './roles/clus
 import { controllerRoles } from './roles/controller-roles.js';
 import { featureRoles } from './roles/feature-roles.js';
 import { namespaceRoleBindings, namespaceRoles } from './roles/namespace-roles.js';
-import { parseRule, type RoleTable, writesEvents } from './roles/rules.js';
+import { parseRule, type RoleTable, writeEventsRule } from './roles/rules.js';
 
 /*
  * The roles and bindings of a new cluster, built from the tables in `roles`. They are reconciled when an
@@ -109,7 +109,7 @@ const kubelabRoles: readonly ClusterRole[] = [
   buildClusterRole(
     'kubelab:cloud-controller-manager',
     [
-      writesEvents,
+      writeEventsRule,
       ...leaderElectionRules('cloud-controller-manager'),
       'read | - | services',
       'patch | - | services/status',
@@ -166,7 +166,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'delete read | - | pods',
       'read | - | configmaps | pod-rules',
       'create get patch | coordination.k8s.io | leases',
-      writesEvents,
+      writeEventsRule,
     ].map(parseRule),
   ),
   // Like `system:coredns` of kubeadm, which a chart of CoreDNS may install.
@@ -180,7 +180,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'list watch | - | nodes services',
       'list watch | discovery.k8s.io | endpointslices',
       'patch | - | services/status',
-      writesEvents,
+      writeEventsRule,
     ].map(parseRule),
   ),
   // The chaos service (chaos-0) manages the Fault custom resource, and deletes pods. It injects all other
@@ -192,7 +192,7 @@ const kubelabRoles: readonly ClusterRole[] = [
       'get update | apiextensions.k8s.io | customresourcedefinitions | faults.chaos.kubelab.dev',
       'read patch update | chaos.kubelab.dev | faults faults/status',
       'delete read | - | pods',
-      writesEvents,
+      writeEventsRule,
     ].map(parseRule),
   ),
   // Chaos scenarios and the live guarantee checks apply workloads in any namespace, but cannot access Secrets
@@ -241,7 +241,7 @@ export const withdrawnRules: Readonly<Record<string, readonly PolicyRule[]>> = {
   ].map(parseRule),
 };
 export const withdrawnSubjects: Readonly<Record<string, readonly Subject[]>> = {
-  admin: [subjectOf('User:kubelab:chaos-0')],
+  admin: [parseSubject('User:kubelab:chaos-0')],
 };
 
 /**
@@ -318,7 +318,7 @@ const subjectsByRole: Readonly<Record<string, readonly string[]>> = {
   'kubelab:verdict': ['User:kubelab:chaos-0'],
 };
 
-function subjectOf(text: string): Subject {
+function parseSubject(text: string): Subject {
   const kind = text.slice(0, text.indexOf(':'));
   const name = text.slice(kind.length + 1);
   return kind === 'ServiceAccount'
@@ -336,7 +336,7 @@ export function bootstrapBindings(cluster: Versioned): ClusterRoleBinding[] {
       kind: 'ClusterRoleBinding',
       metadata: bootstrapMetadata(name),
       roleRef: { apiGroup: rbacGroup, kind: 'ClusterRole', name },
-      ...(subjects.length === 0 ? {} : { subjects: subjects.map(subjectOf) }),
+      ...(subjects.length === 0 ? {} : { subjects: subjects.map(parseSubject) }),
     };
   });
 }
@@ -359,6 +359,6 @@ export const bootstrapNamespaceBindings: readonly RoleBinding[] = Object.entries
     kind: 'RoleBinding',
     metadata: { ...bootstrapMetadata(name), namespace },
     roleRef: { apiGroup: rbacGroup, kind: 'Role', name: role },
-    subjects: subjects.map(subjectOf),
+    subjects: subjects.map(parseSubject),
   })),
 );

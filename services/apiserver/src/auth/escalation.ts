@@ -53,7 +53,7 @@ function checkRole(
   const heldRules = authorizer.rulesFor(user, namespace);
   // Roles that get matching labels later will extend this role, so only users
   // with all permissions may write it.
-  if (role.aggregationRule !== undefined && uncovered(heldRules, allPermissions).length > 0)
+  if (role.aggregationRule !== undefined && missingPermissions(heldRules, allPermissions).length > 0)
     throw statusErrors.forbidden(kind, name, 'must have cluster-admin privileges to use the aggregationRule');
   assertHeld(heldRules, role.rules ?? [], { user, kind, name });
 }
@@ -86,14 +86,14 @@ function assertHeld(
   requestedRules: readonly PolicyRule[],
   { user, kind, name }: { readonly user: UserInfo; readonly kind: KindInfo; readonly name: string },
 ): void {
-  const missingRules = uncovered(heldRules, requestedRules);
+  const missingRules = missingPermissions(heldRules, requestedRules);
   if (missingRules.length === 0) return;
-  const who = `user ${JSON.stringify(user.name)} (groups=${goListText(user.groups)})`;
+  const userText = `user ${JSON.stringify(user.name)} (groups=${goListText(user.groups)})`;
   const lines = [...new Set(compactRules(missingRules).map(ruleText))].sort();
   throw statusErrors.forbidden(
     kind,
     name,
-    `${who} is attempting to grant RBAC permissions not currently held:\n${lines.join('\n')}`,
+    `${userText} is attempting to grant RBAC permissions not currently held:\n${lines.join('\n')}`,
   );
 }
 
@@ -103,7 +103,7 @@ function grantingFields({ rules, aggregationRule, roleRef, subjects }: KubeObjec
 }
 
 /** Splits the wanted rules into single permissions, and returns those that no held rule contains. */
-export function uncovered(heldRules: readonly PolicyRule[], requestedRules: readonly PolicyRule[]): PolicyRule[] {
+export function missingPermissions(heldRules: readonly PolicyRule[], requestedRules: readonly PolicyRule[]): PolicyRule[] {
   return requestedRules.flatMap(splitRule).filter((neededRule) => !heldRules.some((rule) => covers(rule, neededRule)));
 }
 
@@ -127,9 +127,9 @@ function splitRule(rule: PolicyRule): PolicyRule[] {
 }
 
 function covers(heldRule: PolicyRule, neededRule: PolicyRule): boolean {
-  const within = (list: readonly string[] | undefined, requestedValues: readonly string[] | undefined) =>
+  const includesAll = (list: readonly string[] | undefined, requestedValues: readonly string[] | undefined) =>
     (requestedValues ?? []).every((value) => list?.includes('*') === true || list?.includes(value) === true);
-  if (!within(heldRule.verbs, neededRule.verbs)) return false;
+  if (!includesAll(heldRule.verbs, neededRule.verbs)) return false;
   const [url] = neededRule.nonResourceURLs ?? [];
   if (url !== undefined) {
     return (heldRule.nonResourceURLs ?? []).some((pattern) =>
@@ -141,9 +141,9 @@ function covers(heldRule: PolicyRule, neededRule: PolicyRule): boolean {
   const [resource = ''] = neededRule.resources ?? [];
   const subresource = resource.split('/')[1];
   const resourceMatches =
-    within(heldRule.resources, neededRule.resources) ||
+    includesAll(heldRule.resources, neededRule.resources) ||
     (subresource !== undefined && heldRule.resources?.includes(`*/${subresource}`) === true);
-  return namesMatch && resourceMatches && within(heldRule.apiGroups, neededRule.apiGroups);
+  return namesMatch && resourceMatches && includesAll(heldRule.apiGroups, neededRule.apiGroups);
 }
 
 /** Joins rules that differ only in their verb. */

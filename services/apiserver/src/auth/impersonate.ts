@@ -26,9 +26,9 @@ export function applyImpersonation(
 ): ApiCall {
   if (!Object.keys(call.headers).some((header) => header.startsWith('impersonate-'))) return call;
   const { user } = call;
-  const [name = ''] = valuesOf(call, 'impersonate-user');
-  const groups = valuesOf(call, 'impersonate-group');
-  const [uid = ''] = valuesOf(call, 'impersonate-uid');
+  const [name = ''] = headerValues(call, 'impersonate-user');
+  const groups = headerValues(call, 'impersonate-group');
+  const [uid = ''] = headerValues(call, 'impersonate-uid');
   const extra = parseExtraHeaders(call);
   if (name === '') {
     if (groups.length > 0 || uid !== '' || Object.keys(extra).length > 0)
@@ -60,7 +60,7 @@ export function applyImpersonation(
   if (isConstrained && name.startsWith(nodePrefix)) effectiveGroups.push('system:nodes');
   const impersonatedUser: UserInfo = {
     name,
-    groups: withAuthentication(name, effectiveGroups),
+    groups: withAuthenticationGroup(name, effectiveGroups),
     ...(uid === '' ? {} : { uid }),
     ...(Object.keys(extra).length === 0 ? {} : { extra }),
   };
@@ -112,13 +112,13 @@ function assertMayImpersonate(authorizer: Authorizer, user: UserInfo, part: Iden
   const { allowed, reason } = authorizer.authorize(user, attributes);
   if (allowed) return;
   const resourcePath = subresource === '' ? resource : `${resource}/${subresource}`;
-  const where = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
-  const why = `User "${user.name}" cannot impersonate resource "${resourcePath}" in API group "${group}" ${where}`;
+  const scopeText = namespace === '' ? 'at the cluster scope' : `in the namespace "${namespace}"`;
+  const why = `User "${user.name}" cannot impersonate resource "${resourcePath}" in API group "${group}" ${scopeText}`;
   throw statusErrors.forbidden({ group, resource }, name, `${why}${reason === '' ? '' : `: ${reason}`}`);
 }
 
 /** Adds the group for authenticated or anonymous users, unless the headers contain one of them. */
-function withAuthentication(name: string, groups: readonly string[]): string[] {
+function withAuthenticationGroup(name: string, groups: readonly string[]): string[] {
   const impliedGroup = name === anonymousUser.name ? 'system:unauthenticated' : 'system:authenticated';
   const hasAuthenticationGroup =
     groups.includes('system:authenticated') || groups.includes('system:unauthenticated');
@@ -126,7 +126,7 @@ function withAuthentication(name: string, groups: readonly string[]): string[] {
 }
 
 /** Each header contains one value, which may include commas: `cn=admins,ou=groups` is one group. */
-function valuesOf({ headers, repeated }: ApiCall, name: string): readonly string[] {
+function headerValues({ headers, repeated }: ApiCall, name: string): readonly string[] {
   const values = repeated?.[name] ?? (headers[name] === undefined ? [] : [headers[name]]);
   return values.filter((value) => value !== '');
 }
@@ -135,7 +135,7 @@ function valuesOf({ headers, repeated }: ApiCall, name: string): readonly string
 function parseExtraHeaders(call: ApiCall): Record<string, string[]> {
   const headerNames = Object.keys(call.headers).filter((name) => name.startsWith(extraPrefix));
   return Object.fromEntries(
-    headerNames.map((name) => [decodeExtraKey(name.slice(extraPrefix.length)), [...valuesOf(call, name)]]),
+    headerNames.map((name) => [decodeExtraKey(name.slice(extraPrefix.length)), [...headerValues(call, name)]]),
   );
 }
 

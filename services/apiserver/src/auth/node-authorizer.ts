@@ -51,7 +51,7 @@ export class NodeAuthorizer {
         return this.#authorizeRead(nodeName, 'configmaps', attributes);
       case '/persistentvolumeclaims':
         return attributes.subresource === 'status'
-          ? this.#updateStatus(nodeName, 'persistentvolumeclaims', attributes)
+          ? this.#authorizeStatusUpdate(nodeName, 'persistentvolumeclaims', attributes)
           : this.#authorizeGet(nodeName, 'persistentvolumeclaims', attributes);
       case '/persistentvolumes':
         return this.#authorizeGet(nodeName, 'persistentvolumes', { ...attributes, namespace: '' });
@@ -92,7 +92,7 @@ export class NodeAuthorizer {
     return this.#authorizeRelated(nodeName, vertex, attributes);
   }
 
-  #updateStatus(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
+  #authorizeStatusUpdate(nodeName: string, vertex: Vertex, attributes: ResourceAttributes): Decision {
     if (attributes.verb !== 'update' && attributes.verb !== 'patch')
       return abstain('can only get/update/patch this type');
     return this.#authorizeRelated(nodeName, vertex, attributes);

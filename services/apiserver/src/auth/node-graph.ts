@@ -45,8 +45,8 @@ export class NodeGraph {
   }
 
   /** Whether a pod or attachment of the node references the object, directly or through a PVC. */
-  hasPathTo(nodeName: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
-    const { vertex, namespace, name } = to;
+  hasPathTo(nodeName: string, target: { vertex: Vertex; namespace: string; name: string }): boolean {
+    const { vertex, namespace, name } = target;
     if (vertex === 'pods') return this.getPod(namespace, name)?.spec?.nodeName === nodeName;
     if (vertex === 'volumeattachments') return this.#getAttachment(name)?.spec.nodeName === nodeName;
     if (vertex === 'podcertificaterequests') {
@@ -62,7 +62,7 @@ export class NodeGraph {
       if (references.has(targetKey)) return true;
       if (vertex === 'persistentvolumes' || vertex === 'secrets')
         for (const claim of references)
-          if (claim.startsWith('persistentvolumeclaims/') && this.#claimReachesTarget(claim, to)) return true;
+          if (claim.startsWith('persistentvolumeclaims/') && this.#claimReachesTarget(claim, target)) return true;
     }
     return false;
   }
@@ -108,12 +108,12 @@ export class NodeGraph {
    * Whether a PVC (`persistentvolumeclaims/ns/name`) is bound to the target PV, or to a PV that references
    * the target Secret.
    */
-  #claimReachesTarget(claim: string, to: { vertex: Vertex; namespace: string; name: string }): boolean {
+  #claimReachesTarget(claim: string, target: { vertex: Vertex; namespace: string; name: string }): boolean {
     const [, namespace = '', name = ''] = claim.split('/');
     const volume = this.#volumeOf(namespace, name);
     if (volume === undefined) return false;
-    if (to.vertex === 'persistentvolumes') return to.name === volume.metadata.name;
-    return volumeSecrets(volume, namespace).includes(`${to.namespace}/${to.name}`);
+    if (target.vertex === 'persistentvolumes') return target.name === volume.metadata.name;
+    return volumeSecrets(volume, namespace).includes(`${target.namespace}/${target.name}`);
   }
 
   /** Returns the PV of a PVC, provided that the PV's claimRef points back to the PVC. */

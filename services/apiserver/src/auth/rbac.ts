@@ -149,14 +149,14 @@ function subjectKey(subject: Subject, namespace: string): string | undefined {
 function describeBinding({ binding, subject }: BoundSubject): string {
   const { name, namespace } = binding.metadata;
   const { kind, name: role } = binding.roleRef;
-  const which =
+  const bindingText =
     namespace === undefined ? `ClusterRoleBinding "${name}"` : `RoleBinding "${name}/${namespace}"`;
   const subjectNamespace = subject.namespace ?? namespace ?? '';
-  const whom =
+  const subjectText =
     subject.kind === 'ServiceAccount'
       ? `ServiceAccount "${subject.name}/${subjectNamespace}"`
       : `${subject.kind} "${subject.name}"`;
-  return `${which} of ${kind} "${role}" to ${whom}`;
+  return `${bindingText} of ${kind} "${role}" to ${subjectText}`;
 }
 
 export function ruleAllows(rule: PolicyRule, attributes: Attributes): boolean {

@@ -1,8 +1,8 @@
 import { type Store, StoreError, type TxnRequest } from '@kubelab/store';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
-import { slowRequests } from './slow-requests.js';
-import { Stall } from './stall.js';
+import { slowRequestRecorder } from './slow-requests.js';
+import { StallTracker } from './stall.js';
 
 /** An idle apiserver probes etcd with a read after this time. */
 const idleProbeMs = 2_000;
@@ -41,8 +41,8 @@ export class AvailabilityMeter {
   readonly #world: Pick<World, 'timers'>;
   readonly #telemetry: Telemetry;
   readonly #store: Store;
-  readonly #readStall: Stall;
-  readonly #writeStall: Stall;
+  readonly #readStall: StallTracker;
+  readonly #writeStall: StallTracker;
   #timer: Timer | undefined;
   #nextCheckAtMs = Number.POSITIVE_INFINITY;
   #isProbingWrite = false;
@@ -53,9 +53,9 @@ export class AvailabilityMeter {
     this.#world = world;
     this.#telemetry = telemetry;
     this.#store = store;
-    this.#recordWriteDuration = slowRequests(telemetry, 'writes');
-    this.#readStall = new Stall(telemetry.tracer, telemetry.instance, 'reads');
-    this.#writeStall = new Stall(telemetry.tracer, telemetry.instance, 'writes');
+    this.#recordWriteDuration = slowRequestRecorder(telemetry, 'writes');
+    this.#readStall = new StallTracker(telemetry.tracer, telemetry.instance, 'reads');
+    this.#writeStall = new StallTracker(telemetry.tracer, telemetry.instance, 'writes');
     this.#scheduleCheck(probeEveryMs, telemetry.tracer.nowMs());
   }
 
@@ -93,12 +93,12 @@ export class AvailabilityMeter {
    */
   onMemberDisconnected(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
-    this.#readStall.suspect(nowMs);
-    this.#writeStall.suspect(nowMs);
+    this.#readStall.onDisconnect(nowMs);
+    this.#writeStall.onDisconnect(nowMs);
     this.#scheduleCheck(0, nowMs);
   }
 
-  #observe<Result>(stall: Stall, response: Promise<Result>): Promise<Result> {
+  #observe<Result>(stall: StallTracker, response: Promise<Result>): Promise<Result> {
     const { tracer } = this.#telemetry;
     const startedAtMs = tracer.nowMs();
     stall.onRequestStart(startedAtMs);
@@ -108,8 +108,8 @@ export class AvailabilityMeter {
       if (stall === this.#writeStall) this.#recordWriteDuration(nowMs - startedAtMs);
       if (!hasResponse) return;
       this.#recordStalls(nowMs);
-      this.#readStall.succeed(nowMs);
-      if (stall === this.#writeStall) stall.succeed(nowMs);
+      this.#readStall.onSuccess(nowMs);
+      if (stall === this.#writeStall) stall.onSuccess(nowMs);
     };
     response.then(
       () => finish(true),
@@ -120,7 +120,7 @@ export class AvailabilityMeter {
 
   /** A read needs the leader and a majority, so writes cannot succeed while reads stall. */
   #recordStalls(nowMs: number): void {
-    if (this.#readStall.recordIfStalled(nowMs)) this.#writeStall.onRequestStart(this.#readStall.sinceMs ?? nowMs);
+    if (this.#readStall.recordIfStalled(nowMs)) this.#writeStall.onRequestStart(this.#readStall.waitingSinceMs ?? nowMs);
     this.#writeStall.recordIfStalled(nowMs);
   }
 
@@ -134,11 +134,11 @@ export class AvailabilityMeter {
   #check(): void {
     const nowMs = this.#telemetry.tracer.nowMs();
     this.#recordStalls(nowMs);
-    const sinceMs = this.#writeStall.sinceMs ?? this.#readStall.sinceMs;
-    const dueAtMs = sinceMs === undefined ? this.#readStall.succeededMs + idleProbeMs : sinceMs + probeEveryMs;
+    const waitingSinceMs = this.#writeStall.waitingSinceMs ?? this.#readStall.waitingSinceMs;
+    const dueAtMs = waitingSinceMs === undefined ? this.#readStall.lastSuccessAtMs + idleProbeMs : waitingSinceMs + probeEveryMs;
     const isDue = this.#writeStall.needsProbe || dueAtMs <= nowMs + 1;
     if (isDue) void this.#probe();
-    const pauseMs = nowMs - (sinceMs ?? nowMs) > longStallMs ? 2 * probeEveryMs : probeEveryMs;
+    const pauseMs = nowMs - (waitingSinceMs ?? nowMs) > longStallMs ? 2 * probeEveryMs : probeEveryMs;
     this.#nextCheckAtMs = Number.POSITIVE_INFINITY;
     this.#scheduleCheck(isDue ? pauseMs : dueAtMs - nowMs, nowMs);
   }

@@ -10,13 +10,13 @@ const stallAfterDisconnectMinMs = 25;
  * Tracks stalls: periods in which all of this apiserver's etcd reads (or writes) hang or fail. The start and
  * end of each stall are recorded in the incident timeline.
  */
-export class Stall {
+export class StallTracker {
   readonly #tracer: Tracer;
   readonly #subject: Subject<'api'>;
   readonly #operation: 'writes' | 'reads';
   /** When the first request after the last success began. */
-  sinceMs: number | undefined;
-  succeededMs: number;
+  waitingSinceMs: number | undefined;
+  lastSuccessAtMs: number;
   #thresholdMs = stallMinMs;
   #isStalled = true;
 
@@ -28,8 +28,8 @@ export class Stall {
     this.#tracer = tracer;
     this.#subject = `api/${instance}/${operation}`;
     this.#operation = operation;
-    this.succeededMs = tracer.nowMs();
-    this.sinceMs = this.succeededMs;
+    this.lastSuccessAtMs = tracer.nowMs();
+    this.waitingSinceMs = this.lastSuccessAtMs;
   }
 
   /** Whether a probe is needed to detect the end of the stall. */
@@ -39,11 +39,11 @@ export class Stall {
 
   /** Notes that a request has started. */
   onRequestStart(atMs: number): void {
-    this.sinceMs = Math.min(this.sinceMs ?? atMs, Math.max(atMs, this.succeededMs));
+    this.waitingSinceMs = Math.min(this.waitingSinceMs ?? atMs, Math.max(atMs, this.lastSuccessAtMs));
   }
 
   /** Lowers the stall threshold after the connection to an etcd member was lost. */
-  suspect(nowMs: number): void {
+  onDisconnect(nowMs: number): void {
     this.onRequestStart(nowMs);
     this.#thresholdMs = stallAfterDisconnectMinMs;
   }
@@ -53,26 +53,26 @@ export class Stall {
    */
   recordIfStalled(nowMs: number): boolean {
     if (this.#isStalled) return true;
-    if (this.sinceMs === undefined || nowMs - this.sinceMs < this.#thresholdMs) return false;
+    if (this.waitingSinceMs === undefined || nowMs - this.waitingSinceMs < this.#thresholdMs) return false;
     this.#isStalled = true;
     this.#tracer.recordStep({
       kind: 'api.stalled',
       subject: this.#subject,
       text: `completes no ${this.#operation}`,
-      timeMs: this.sinceMs,
-      earliestMs: this.succeededMs,
+      timeMs: this.waitingSinceMs,
+      earliestMs: this.lastSuccessAtMs,
     });
     return true;
   }
 
-  succeed(nowMs: number): void {
+  onSuccess(nowMs: number): void {
     if (this.recordIfStalled(nowMs)) {
       const text = `completes ${this.#operation} again`;
       this.#tracer.recordStep({ kind: 'api.served', subject: this.#subject, text, timeMs: nowMs });
     }
     this.#isStalled = false;
     this.#thresholdMs = stallMinMs;
-    this.sinceMs = undefined;
-    this.succeededMs = nowMs;
+    this.waitingSinceMs = undefined;
+    this.lastSuccessAtMs = nowMs;
   }
 }

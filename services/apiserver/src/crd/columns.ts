@@ -8,7 +8,7 @@ import { ageText, ageColumn, type Cell, type Column, nameColumn } from '@kubelab
 
 type ColumnDefinition = NonNullable<CustomResourceDefinitionVersion['additionalPrinterColumns']>[number];
 
-const types = ['string', 'integer', 'boolean', 'date'] as const;
+const columnTypes = ['string', 'integer', 'boolean', 'date'] as const;
 
 /** The columns that `kubectl get` prints for a custom resource: those of its CRD, or its age. */
 export function customColumns({ additionalPrinterColumns = [] }: CustomResourceDefinitionVersion): Column[] {
@@ -18,7 +18,7 @@ export function customColumns({ additionalPrinterColumns = [] }: CustomResourceD
 
 function columnOf({ name, type, jsonPath, priority, description, format }: ColumnDefinition): Column {
   const selectValues = parseJsonPath(jsonPath, 'kubernetes');
-  const columnType = types.find((candidate) => candidate === type);
+  const columnType = columnTypes.find((candidate) => candidate === type);
   return {
     name,
     type: columnType ?? 'number',

@@ -53,7 +53,7 @@ export function webhookConverter(
     return parseConvertedObjects(text, { uid, version: reviewVersion ?? 'v1' });
   };
   return async (objects, apiVersion) => {
-    const sent = objects.map((object) => {
+    const preparedObjects = objects.map((object) => {
       const copy = deepClone(object);
       const schema = schemas.get(copy.apiVersion);
       if (schema === undefined) return copy; // The CRD no longer has this version, but the webhook may still convert it.
@@ -62,7 +62,7 @@ export function webhookConverter(
       return copy;
     });
     const results: KubeObject[] = [];
-    for (const batch of splitIntoBatches(sent)) {
+    for (const batch of splitIntoBatches(preparedObjects)) {
       const errorPrefix = `conversion webhook for ${batch[0]?.apiVersion}, Kind=${batch[0]?.kind}`;
       const returnedObjects = await convertBatch(batch, apiVersion).catch((error: unknown) => {
         throw conversionError(`${errorPrefix} failed: ${messageOf(error)}`);
@@ -103,12 +103,12 @@ function splitIntoBatches(objects: readonly KubeObject[]): KubeObject[][] {
  * version.
  */
 function parseConvertedObjects(text: string, { uid, version }: { uid: string; version: string }): unknown[] {
-  const { typeFault, response } = decodeReview(text, {
+  const { typeMetaError, response } = decodeReview(text, {
     group: reviewGroup,
     version,
     kind: 'ConversionReview',
   });
-  if (typeFault !== undefined) throw new Error(typeFault);
+  if (typeMetaError !== undefined) throw new Error(typeMetaError);
   if (!isObject(response)) throw new Error('no response provided');
   if (version === 'v1' && response.uid !== uid)
     throw new Error(`expected response.uid="${uid}", got "${String(response.uid ?? '')}"`);
@@ -147,8 +147,8 @@ function validateConverted(
     ['namespace', 'namespace'],
     ['uid', 'UID'],
   ] as const) {
-    const [was, returnedValue] = [original.metadata[key] ?? '', metadata[key] ?? ''];
-    if (was !== returnedValue) throw invalidError('object', `must have the same ${label}: ${was} != ${String(returnedValue)}`);
+    const [originalValue, returnedValue] = [original.metadata[key] ?? '', metadata[key] ?? ''];
+    if (originalValue !== returnedValue) throw invalidError('object', `must have the same ${label}: ${originalValue} != ${String(returnedValue)}`);
   }
   const { labels: _labels, annotations: _annotations, ...fixedMetadata } = original.metadata;
   const restoredObject: KubeObject = { ...object, apiVersion, kind: original.kind, metadata: { ...fixedMetadata } };

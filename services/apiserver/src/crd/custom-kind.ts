@@ -22,7 +22,7 @@ import { setCustomColumns } from '../printers/custom-columns.js';
 import { type CompiledRules, compileRules } from './cel/rules.js';
 import { customColumns } from './columns.js';
 import type { Converter } from './conversion.js';
-import { type ScalePaths, scaleErrors, scaleOf } from './scale-paths.js';
+import { type ScalePaths, scaleErrors, scalePathsOf } from './scale-paths.js';
 import { compareVersions } from './version-order.js';
 
 /** A version of a CRD, ready to be served. */
@@ -64,10 +64,10 @@ let typeSerial = 0;
 /**
  * Builds the KindInfo, schema types and printer columns with which the apiserver serves one version of a CRD.
  */
-export function serveVersion(
+export function buildServedVersion(
   definition: CustomResourceDefinition,
   version: CustomResourceDefinitionVersion,
-  conversion?: Pick<CustomKind, 'version'> & { readonly convert?: Converter },
+  conversion?: Pick<CustomKind, 'findVersion'> & { readonly convert?: Converter },
   timeRules: RuleTimer = (_step, work) => work(),
 ): ServedVersion {
   const { spec, status } = definition;
@@ -77,7 +77,7 @@ export function serveVersion(
   typeSerial += 1;
   const typeName = `custom ${typeSerial} ${openApiName(group, version.name, names.kind)}`;
   const dispose = defineSchemaTypes(typeName, schema);
-  const storage = versions.find((candidate) => candidate.storage)?.name ?? version.name;
+  const storageVersion = versions.find((candidate) => candidate.storage)?.name ?? version.name;
   const { kind, listKind, plural, singular, shortNames, categories } = names;
   const [preferredVersion] = versions
     .filter((other) => other.served && !other.deprecated && compareVersions(other.name, version.name) < 0)
@@ -107,13 +107,13 @@ export function serveVersion(
         }
       : {}),
     custom: {
-      ...buildCustomKind(schema, version, groupVersionOf({ group, version: storage }), timeRules),
+      ...buildCustomKind(schema, version, groupVersionOf({ group, version: storageVersion }), timeRules),
       ...conversion,
     },
   };
   const columns = customColumns(version);
   setCustomColumns(kindInfo, columns);
-  return { kind: kindInfo, version, schema, columns, scale: scaleOf(version), dispose };
+  return { kind: kindInfo, version, schema, columns, scale: scalePathsOf(version), dispose };
 }
 
 /** The name in OpenAPI documents, like in Kubernetes: `com.example.stable.v1.CronTab`. */
@@ -127,7 +127,7 @@ function buildCustomKind(
   storedApiVersion: string,
   timeRules: RuleTimer,
 ): CustomKind {
-  const scale = scaleOf(version);
+  const scale = scalePathsOf(version);
   const statusSchema = { properties: { status: schema.properties?.status ?? {} } };
   const hasEmbeddedResources = allSchemas(schema).some(isEmbedded);
   let rules: CompiledRules | undefined;
@@ -135,7 +135,7 @@ function buildCustomKind(
     storedApiVersion,
     selectableFields: (version.selectableFields ?? []).map(({ jsonPath }) => jsonPath.replace(/^\./, '')),
     prune: (object) => prune(schema, object, true),
-    undecodable: (object) => (hasEmbeddedResources ? embeddedTypeErrors(schema, object, '') : []),
+    findDecodeErrors: (object) => (hasEmbeddedResources ? embeddedTypeErrors(schema, object, '') : []),
     applyDefaults: (object, options) => applySchemaDefaults(schema, object, options),
     validate: (object, old, { subresource, warn }) => {
       const isStatus = subresource === 'status';

@@ -24,7 +24,7 @@ import { Lookup } from '../storage/lookup.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookDependencies } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
-import { type ServedVersion, serveVersion, type RuleTimer } from './custom-kind.js';
+import { type ServedVersion, buildServedVersion, type RuleTimer } from './custom-kind.js';
 import { OpenApiDocumentCache } from './made-documents.js';
 import { decideNames, hasTrueCondition } from './names.js';
 import type { ScalePaths } from './scale-paths.js';
@@ -69,12 +69,12 @@ export class CustomResources {
   #markSynced: () => void = () => {};
   /** Resolves once the definitions have been read. */
   readonly #synced: Promise<void>;
-  #unfollow = () => {};
+  #unsubscribe = () => {};
   readonly #reconcilingNames = new Set<string>();
   /** CRDs that have not been reconciled since the last change. */
   readonly #dirtyNames = new Set<string>();
 
-  readonly #webhook: WebhookDependencies;
+  readonly #webhookDependencies: WebhookDependencies;
   readonly #timeRules: RuleTimer;
 
   constructor(
@@ -89,14 +89,14 @@ export class CustomResources {
     this.#apiObjects = apiObjects;
     this.#log = log;
     const lookup = new Lookup(apiObjects.storage);
-    this.#webhook = { callWebhook, lookup };
+    this.#webhookDependencies = { callWebhook, lookup };
     this.#synced = new Promise((resolve) => {
       this.#markSynced = resolve;
     });
   }
 
   start(): void {
-    this.#unfollow = followCache(this.#world, this.#crdCache, () => {
+    this.#unsubscribe = followCache(this.#world, this.#crdCache, () => {
       this.#sync();
       this.#markSynced();
     });
@@ -104,7 +104,7 @@ export class CustomResources {
 
   stop(): void {
     this.#stopped = true;
-    this.#unfollow();
+    this.#unsubscribe();
   }
 
   /**
@@ -128,7 +128,7 @@ export class CustomResources {
   }
 
   scalePaths(kind: KindInfo): ScalePaths | undefined {
-    return this.#served(kind)?.scale;
+    return this.#servedVersionOf(kind)?.scale;
   }
 
   /** Rejects new objects while their definition is being deleted. */
@@ -162,7 +162,7 @@ export class CustomResources {
     return this.#apiObjects.storage.cache(crdKind);
   }
 
-  #served({ group, version, resource }: KindInfo): ServedVersion | undefined {
+  #servedVersionOf({ group, version, resource }: KindInfo): ServedVersion | undefined {
     return this.#byResource.get(`${group}/${version}/${resource}`);
   }
 
@@ -191,7 +191,7 @@ export class CustomResources {
     }
     for (const [name, definition] of definitionsByName) {
       if (!this.#servedCrds.has(name) && hasTrueCondition(definition, 'Established')) {
-        this.#servedCrds.set(name, this.#serve(definition));
+        this.#servedCrds.set(name, this.#startServing(definition));
         changed = true;
       }
       void this.#reconcile(name);
@@ -199,12 +199,12 @@ export class CustomResources {
     if (changed) this.#rebuildIndexes();
   }
 
-  #serve(definition: CustomResourceDefinition): ServedCrd {
-    const convert = webhookConverter(this.#world, this.#webhook, definition);
-    const version = (name: string) => versions.find(({ kind }) => groupVersionOf(kind) === name)?.kind;
-    const conversion = convert === undefined ? { version } : { convert, version };
+  #startServing(definition: CustomResourceDefinition): ServedCrd {
+    const convert = webhookConverter(this.#world, this.#webhookDependencies, definition);
+    const findVersion = (name: string) => versions.find(({ kind }) => groupVersionOf(kind) === name)?.kind;
+    const conversion = convert === undefined ? { findVersion } : { convert, findVersion };
     const versions: readonly ServedVersion[] = (definition.spec?.versions ?? []).map((version) =>
-      serveVersion(definition, version, conversion, this.#timeRules),
+      buildServedVersion(definition, version, conversion, this.#timeRules),
     );
     for (const { kind } of versions) this.#apiObjects.storage.addKind(kind);
     return { definition, versions };
@@ -314,8 +314,8 @@ export class CustomResources {
   async #cleanUp(definition: CustomResourceDefinition): Promise<boolean> {
     const { name, finalizers = [] } = definition.metadata;
     if (!finalizers.includes(cleanupFinalizer)) return true;
-    const storage = this.#servedCrds.get(name)?.versions.find(({ version }) => version.storage);
-    const remainingCount = storage === undefined ? 0 : await this.#deleteAll(storage.kind);
+    const storageVersion = this.#servedCrds.get(name)?.versions.find(({ version }) => version.storage);
+    const remainingCount = storageVersion === undefined ? 0 : await this.#deleteAll(storageVersion.kind);
     const ref = { kind: crdKind, namespace: '', name };
     if (remainingCount > 0) {
       await this.#apiObjects.mutate(serverScope(this.#world), ref, 'status', (object) => {

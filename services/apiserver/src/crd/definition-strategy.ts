@@ -33,14 +33,14 @@ export const definitionStrategy: Strategy = {
     if (!finalizers.includes(cleanupFinalizer)) metadata.finalizers = [...finalizers, cleanupFinalizer];
     const status = (object as CustomResourceDefinition).status;
     if (status === undefined) return;
-    const terminating = {
+    const terminatingCondition = {
       type: 'Terminating',
       status: 'True',
       reason: 'InstanceDeletionPending',
       message: 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon',
     };
     const deletedAtMs = Date.parse(metadata.deletionTimestamp ?? '');
-    object.status = { ...status, conditions: withCondition(status.conditions, terminating, deletedAtMs) };
+    object.status = { ...status, conditions: withCondition(status.conditions, terminatingCondition, deletedAtMs) };
   },
 };
 
@@ -58,9 +58,9 @@ function ruleErrors({ spec }: CustomResourceDefinition): FieldError[] {
 
 function addStoredVersion(object: KubeObject): void {
   const { spec } = object as CustomResourceDefinition;
-  const stored = spec?.versions?.find(({ storage }) => storage)?.name;
+  const storageVersion = spec?.versions?.find(({ storage }) => storage)?.name;
   const status = isObject(object.status) ? object.status : {};
   const storedVersions = Array.isArray(status.storedVersions) ? status.storedVersions.map(String) : [];
-  if (stored === undefined || storedVersions.includes(stored)) return;
-  object.status = { ...status, storedVersions: [...storedVersions, stored] };
+  if (storageVersion === undefined || storedVersions.includes(storageVersion)) return;
+  object.status = { ...status, storedVersions: [...storedVersions, storageVersion] };
 }

@@ -15,20 +15,20 @@ interface ServedGroup {
  * rebuilt only if one of its kinds has changed, and the v2 document only if a client requests it.
  */
 export class OpenApiDocumentCache {
-  #v3 = new Map<string, { readonly served: readonly ServedVersion[]; readonly document: Document }>();
+  #v3Cache = new Map<string, { readonly served: readonly ServedVersion[]; readonly document: Document }>();
 
   documentsFor(cluster: Versioned, groups: readonly ServedGroup[]): CustomDocuments {
-    this.#v3 = new Map(
+    this.#v3Cache = new Map(
       groups.map(({ group, version, served }) => {
         const name = `apis/${group}/${version}`;
-        const cacheEntry = this.#v3.get(name);
+        const cacheEntry = this.#v3Cache.get(name);
         if (cacheEntry !== undefined && shallowEqual(cacheEntry.served, served)) return [name, cacheEntry];
         return [name, { served, document: buildCustomV3Document(cluster, group, version, served) }];
       }),
     );
     let v2: SwaggerPart | undefined;
     return {
-      v3: new Map([...this.#v3].map(([name, { document }]) => [name, document])),
+      v3: new Map([...this.#v3Cache].map(([name, { document }]) => [name, document])),
       get v2() {
         v2 ??= buildCustomSwagger(groups.flatMap(({ served }) => served));
         return v2;

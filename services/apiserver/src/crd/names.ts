@@ -25,26 +25,26 @@ export function decideNames(
   const competingCrds = allDefinitions.filter(
     (competitor) => competitor.spec?.group === group && competitor.metadata.name !== definition.metadata.name,
   );
-  const taken = takenNames(definition, competingCrds);
+  const namesInUse = findTakenNames(definition, competingCrds);
   const conflicts: { readonly reason: string; readonly message: string }[] = [];
-  const checkAvailable = (names: string | readonly string[], used: ReadonlySet<string>, reason: string) => {
+  const checkAvailable = (names: string | readonly string[], usedNames: ReadonlySet<string>, reason: string) => {
     const messages = [names]
       .flat()
-      .filter((name) => used.has(name))
+      .filter((name) => usedNames.has(name))
       .map((name) => `"${name}" is already in use`);
     if (messages.length > 0)
       conflicts.push({ reason, message: messages.length > 1 ? `[${messages.join(', ')}]` : messages.join('') });
     return messages.length === 0;
   };
   const acceptedNames: Names = { plural: '', kind: '', ...definition.status?.acceptedNames };
-  if (checkAvailable(requestedNames.plural, taken.resources, 'PluralConflict')) acceptedNames.plural = requestedNames.plural;
+  if (checkAvailable(requestedNames.plural, namesInUse.resources, 'PluralConflict')) acceptedNames.plural = requestedNames.plural;
   const singular = requestedNames.singular ?? requestedNames.kind.toLowerCase();
-  if (checkAvailable(singular, taken.resources, 'SingularConflict')) acceptedNames.singular = singular;
-  if (checkAvailable(requestedNames.shortNames ?? [], taken.resources, 'ShortNamesConflict'))
+  if (checkAvailable(singular, namesInUse.resources, 'SingularConflict')) acceptedNames.singular = singular;
+  if (checkAvailable(requestedNames.shortNames ?? [], namesInUse.resources, 'ShortNamesConflict'))
     acceptedNames.shortNames = requestedNames.shortNames;
-  if (checkAvailable(requestedNames.kind, taken.kinds, 'KindConflict')) acceptedNames.kind = requestedNames.kind;
+  if (checkAvailable(requestedNames.kind, namesInUse.kinds, 'KindConflict')) acceptedNames.kind = requestedNames.kind;
   const listKind = requestedNames.listKind ?? `${requestedNames.kind}List`;
-  if (checkAvailable(listKind, taken.kinds, 'ListKindConflict')) acceptedNames.listKind = listKind;
+  if (checkAvailable(listKind, namesInUse.kinds, 'ListKindConflict')) acceptedNames.listKind = listKind;
   acceptedNames.categories = requestedNames.categories;
   const lastConflict = conflicts.at(-1);
   const namesCondition: Condition =
@@ -99,11 +99,11 @@ function hasPrecedence(definition: CustomResourceDefinition, other: CustomResour
  * Returns the names that competing CRDs hold: their accepted names or, for a CRD that has precedence and no
  * status conditions yet, its requested names.
  */
-function takenNames(
+function findTakenNames(
   definition: CustomResourceDefinition,
   competingCrds: readonly CustomResourceDefinition[],
 ) {
-  const taken = (selectNames: (names: Names) => (string | undefined)[]) => {
+  const collectTakenNames = (selectNames: (names: Names) => (string | undefined)[]) => {
     const acceptedNames = selectNames(definition.status?.acceptedNames);
     const heldNames = competingCrds.flatMap((competitor) => {
       const competitorNames = selectNames(competitor.status?.acceptedNames);
@@ -113,7 +113,7 @@ function takenNames(
     return new Set(heldNames.flatMap((name) => name || []));
   };
   return {
-    resources: taken((names) => [names?.plural, names?.singular, ...(names?.shortNames ?? [])]),
-    kinds: taken((names) => [names?.kind, names?.listKind]),
+    resources: collectTakenNames((names) => [names?.plural, names?.singular, ...(names?.shortNames ?? [])]),
+    kinds: collectTakenNames((names) => [names?.kind, names?.listKind]),
   };
 }

@@ -36,10 +36,10 @@ export function buildCustomV3Document(
   cluster: Versioned,
   group: string,
   version: string,
-  served: readonly ServedVersion[],
+  servedVersions: readonly ServedVersion[],
 ): Document {
   const schemas: Record<string, unknown> = {};
-  const kinds = served.map(({ kind, schema }): KindInfo => {
+  const kinds = servedVersions.map(({ kind, schema }): KindInfo => {
     const name = openApiName(group, version, kind.kind);
     schemas[name] = resourceSchema(schema, kind);
     schemas[`${name}List`] = listSchema(name, kind);
@@ -51,9 +51,9 @@ export function buildCustomV3Document(
 }
 
 /** The OpenAPI v2 definitions of all custom resources. */
-export function buildCustomSwagger(served: readonly ServedVersion[]): SwaggerPart {
+export function buildCustomSwagger(servedVersions: readonly ServedVersion[]): SwaggerPart {
   const definitions: Record<string, unknown> = {};
-  const kinds = served.map(({ kind, schema }): KindInfo => {
+  const kinds = servedVersions.map(({ kind, schema }): KindInfo => {
     const name = openApiName(kind.group, kind.version, kind.kind);
     const v2Schema = toV2Schema(schema);
     const properties = isObject(v2Schema.properties) ? v2Schema.properties : {};

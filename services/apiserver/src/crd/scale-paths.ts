@@ -19,7 +19,7 @@ export interface ScalePaths {
 
 const replicasMax = 2 ** 31 - 1;
 
-export function scaleOf({ subresources }: CustomResourceDefinitionVersion): ScalePaths | undefined {
+export function scalePathsOf({ subresources }: CustomResourceDefinitionVersion): ScalePaths | undefined {
   const scale = subresources?.scale;
   if (scale === undefined) return undefined;
   const parse = (path: string) => parseFieldPath(path) ?? path.slice(1).split('.');

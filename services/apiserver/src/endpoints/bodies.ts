@@ -15,7 +15,7 @@ import {
   type KubeObject,
   statusErrors,
   undeclaredFieldsMessage,
-  untypedIntentError,
+  intentSchemaError,
   type Versioned,
 } from '@kubelab/api';
 import type { Patch } from '../objects/patches.js';
@@ -48,7 +48,7 @@ interface BodyRequest {
 const excerptBytesMax = 30;
 
 /** The error quotes the beginning of the body: as text if it starts with `{`, else as hexadecimal digits. */
-function unrecognized({ call, kind }: BodyRequest, why: string): ApiError {
+function unrecognizedBodyError({ call, kind }: BodyRequest, why: string): ApiError {
   const bytes = Buffer.from(call.body);
   const excerpt = bytes.subarray(0, excerptBytesMax).toString(bytes[0] === 0x7b ? 'utf8' : 'hex');
   const summary = bytes.length === 0 ? '<empty>' : bytes.length > excerptBytesMax ? `${excerpt} ...` : excerpt;
@@ -72,7 +72,7 @@ function checkCustomType(request: BodyRequest, value: unknown): void {
   if (request.kind.custom === undefined || !isObject(value)) return;
   const { kind = '', apiVersion = '' } = value;
   const expectedApiVersion = groupVersionOf(request.kind);
-  if (kind === '') throw unrecognized(request, `Object 'Kind' is missing in '${jsonText(value)}'`);
+  if (kind === '') throw unrecognizedBodyError(request, `Object 'Kind' is missing in '${jsonText(value)}'`);
   if (typeof apiVersion === 'string' && apiVersion !== expectedApiVersion)
     throw statusErrors.badRequest(
       `the API version in the data (${apiVersion}) does not match the expected API version (${expectedApiVersion})`,
@@ -83,7 +83,7 @@ export function decodeBody(request: BodyRequest): KubeObject {
   const { call, kind, scope } = request;
   assertBodyType(call, kind);
   const { value, duplicates } = parseOrThrow(call, (why) =>
-    unrecognized(request, `couldn't get version/kind; json parse error: ${why}`),
+    unrecognizedBodyError(request, `couldn't get version/kind; json parse error: ${why}`),
   );
   checkCustomType(request, value);
   // Unknown fields are never reported for protobuf. Fields from later Kubernetes versions are dropped
@@ -104,13 +104,13 @@ export function readPatch(request: BodyRequest, parentKind = request.kind): Patc
   const { call, kind, scope } = request;
   const type = Object.entries(patchTypes).find(([name]) => name === contentTypeOf(call))?.[1];
   // Strategic merge patches exist for built-in kinds only, whose Go types define the merge strategies.
-  const supported = Object.keys(patchTypes).filter(
+  const supportedTypes = Object.keys(patchTypes).filter(
     (name) => parentKind.custom === undefined || !name.includes('strategic'),
   );
   if (type === undefined && parentKind.custom === undefined)
     throw apiError('UnsupportedMediaType', '415: Unsupported Media Type', { details: {} });
   if (type === undefined || (type === 'strategic' && parentKind.custom !== undefined))
-    throw statusErrors.unsupportedMediaType(supported);
+    throw statusErrors.unsupportedMediaType(supportedTypes);
   const { value, duplicates } = parseOrThrow(call, (why) =>
     statusErrors.badRequest(`error decoding patch: ${why}`),
   );
@@ -127,15 +127,15 @@ export function readPatch(request: BodyRequest, parentKind = request.kind): Patc
   }
   checkPatchShape(type, value);
   const bodyFindings = Array.isArray(value) ? operationFindings(value, duplicates) : duplicates;
-  const unknownFields = (fields: readonly string[], patchedObject: unknown) => {
+  const onUnknownFields = (fields: readonly string[], patchedObject: unknown) => {
     const findings = [...bodyFindings, ...fields.map((field) => `unknown field "${field}"`)];
     validatePatchFields(call, findings, scope, () => (type === 'strategic' ? value : jsonText(patchedObject)));
   };
-  const undecodable = (error: ApiError, patchedObject: unknown) =>
+  const decodeError = (error: ApiError, patchedObject: unknown) =>
     type === 'strategic'
       ? invalidPatchError(strategicPatchErrorText(error.message), value)
       : invalidPatchError(error.message.replace(/^.*? cannot be handled as a \w+: /, ''), jsonText(patchedObject));
-  return { type, patch: value, unknownFields, undecodable };
+  return { type, patch: value, onUnknownFields, decodeError };
 }
 
 /**
@@ -151,7 +151,7 @@ function decodeApplyPatch(kind: KindInfo, intent: unknown, cluster: Versioned): 
     );
   const { object, unknownFields } = decodeIntent(kind, intent, cluster);
   const text = undeclaredFieldsMessage(kind, intent, unknownFields, cluster);
-  if (text !== undefined) throw untypedIntentError(kind, object, text);
+  if (text !== undefined) throw intentSchemaError(kind, object, text);
   return object;
 }
 
@@ -172,7 +172,7 @@ function operationFindings(operations: readonly unknown[], duplicates: readonly 
     statusErrors.badRequest(
       `error decoding patch: json: cannot unmarshal ${jsonKindOf(value)} into Go ${target}`,
     );
-  const unknown = operations.flatMap((operation, index) => {
+  const unknownFieldFindings = operations.flatMap((operation, index) => {
     if (operation === null) return [];
     if (!isObject(operation)) throw wrongTypeError(operation, 'value of type handlers.jsonPatchOp');
     return Object.entries(operation).flatMap(([name, value]) => {
@@ -181,5 +181,5 @@ function operationFindings(operations: readonly unknown[], duplicates: readonly 
       throw wrongTypeError(value, `struct field jsonPatchOp.${name} of type string`);
     });
   });
-  return [...duplicates, ...unknown].map((finding) => `json patch ${finding}`);
+  return [...duplicates, ...unknownFieldFindings].map((finding) => `json patch ${finding}`);
 }

@@ -5,7 +5,7 @@ import type { Address, TlsMaterial } from '@kubelab/world';
 import type { ApiObjects } from '../objects/api-objects.js';
 import { WireDuplex } from '../streaming/wire-duplex.adapter.js';
 import { type OpenConnection, openDirectly } from '../webhook/webhook-caller.adapter.js';
-import { connectToService, type Target, throughKubelet } from './subresources/proxy.js';
+import { connectToService, type Target, connectViaKubelet } from './subresources/proxy.js';
 
 /** Resolves an address to a connection target. Rejects for a cluster address that no pod or Service has. */
 export type ClusterDialer = (address: Address) => Promise<Target>;
@@ -15,7 +15,7 @@ interface ClusterDialerDependencies {
   readonly tls: TlsMaterial;
   readonly apiObjects: ApiObjects;
   /** The ranges of pods and Services to which this machine has no route. */
-  readonly unrouted: readonly Cidr[];
+  readonly unroutedRanges: readonly Cidr[];
 }
 
 /**
@@ -26,19 +26,19 @@ export function createClusterDialer({
   context,
   tls,
   apiObjects,
-  unrouted,
+  unroutedRanges,
 }: ClusterDialerDependencies): ClusterDialer {
   const { world } = context;
   const isUnrouted = (host: string) => {
     const ip = parseIp(host);
-    return ip !== undefined && unrouted.some((range) => containsIp(range, ip));
+    return ip !== undefined && unroutedRanges.some((range) => containsIp(range, ip));
   };
   const createDialContext = ({ metadata: { namespace = '' } }: Pod | Service) => {
     // The signal never aborts: the caller ends the connection with done().
     const call = { signal: new AbortController().signal, trace: newTraceparent(world.random) };
     return { apiObjects, namespace, world, call };
   };
-  const toEndpoint: ClusterDialer = async ({ host, port }) => {
+  const dialEndpoint: ClusterDialer = async ({ host, port }) => {
     if (!isUnrouted(host)) return { host, port, done: () => undefined };
     const pods = apiObjects.storage
       .cache(podKind)
@@ -46,17 +46,17 @@ export function createClusterDialer({
       .map(({ object }) => object as Pod);
     const pod = pods.find(({ status }) => status?.podIP === host && status.phase === 'Running');
     if (pod === undefined) throw new Error(`dial tcp ${host}:${port}: connect: no route to host`);
-    return throughKubelet(createDialContext(pod), pod, port, context, tls);
+    return connectViaKubelet(createDialContext(pod), pod, port, context, tls);
   };
   return async (address) => {
     const services = isUnrouted(address.host) ? apiObjects.storage.cache(serviceKind).all() : [];
     const service = services
       .map(({ object }) => object as Service)
       .find(({ spec }) => spec?.clusterIP === address.host);
-    if (service === undefined) return toEndpoint(address);
+    if (service === undefined) return dialEndpoint(address);
     const reference = { name: service.metadata.name, port: String(address.port) };
     const target = await connectToService(createDialContext(service), reference, context, tls);
-    return target.stream === undefined ? toEndpoint(target) : target;
+    return target.stream === undefined ? dialEndpoint(target) : target;
   };
 }
 

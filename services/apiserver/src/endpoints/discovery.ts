@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { groupVersionOf, type KindInfo, type SubresourceInfo } from '@kubelab/api';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { GroupVersion } from '../request/group-version.js';
-import { jsonForm, parseAccept, reply, taggedReply } from './negotiate.js';
+import { jsonForm, parseAccept, reply, withEtag } from './negotiate.js';
 
 /** A group and version of an extension server. Requests for its own list of resources go to that server. */
 export interface RemoteVersion {
@@ -26,12 +26,12 @@ export function serveDiscovery(call: ApiCall, path: string, servedVersions: read
   const parts = path.split('/').filter((part) => part !== '');
   const [root, group, version, ...rest] = parts;
   if (rest.length > 0 || (root !== 'api' && root !== 'apis')) return undefined;
-  if (group === undefined) return topLevel(call, root, servedVersions);
+  if (group === undefined) return rootReply(call, root, servedVersions);
   if (root === 'api') return version === undefined ? resourceListReply(call, servedVersions, '', group) : undefined;
   return version === undefined ? groupReply(call, group, servedVersions) : resourceListReply(call, servedVersions, group, version);
 }
 
-function topLevel(call: ApiCall, root: 'api' | 'apis', servedVersions: readonly ServedVersion[]): ApiReply {
+function rootReply(call: ApiCall, root: 'api' | 'apis', servedVersions: readonly ServedVersion[]): ApiReply {
   const acceptParameters = parseAccept(call.headers.accept).map(({ parameters }) => parameters);
   const requestedVersion = aggregatedVersions.find((version) =>
     acceptParameters.some(
@@ -72,7 +72,7 @@ function resourceListReply(
   const groupVersion = groupVersionOf(servedVersion);
   const resources = sortKinds(servedVersion.kinds).flatMap((kind) => [
     apiResourceOf(kind),
-    ...kind.subresources.map((sub) => apiSubresourceOf(kind, sub)),
+    ...kind.subresources.map((subresource) => apiSubresourceOf(kind, subresource)),
   ]);
   const apiVersion = group === '' ? undefined : 'v1';
   return reply(call, 200, { kind: 'APIResourceList', apiVersion, groupVersion, resources }, jsonForm);
@@ -115,14 +115,14 @@ function storageVersionHash(kind: KindInfo): string {
   return hash.subarray(0, 8).toString('base64');
 }
 
-function apiSubresourceOf(kind: KindInfo, sub: SubresourceInfo) {
+function apiSubresourceOf(kind: KindInfo, subresource: SubresourceInfo) {
   return {
-    name: `${kind.resource}/${sub.name}`,
+    name: `${kind.resource}/${subresource.name}`,
     singularName: '',
     namespaced: kind.namespaced,
-    kind: sub.kind ?? kind.kind,
-    verbs: sub.verbs,
-    ...(sub.group === undefined ? {} : { group: sub.group, version: sub.version }),
+    kind: subresource.kind ?? kind.kind,
+    verbs: subresource.verbs,
+    ...(subresource.group === undefined ? {} : { group: subresource.group, version: subresource.version }),
   };
 }
 
@@ -152,7 +152,7 @@ function aggregatedListReply(
     items,
   };
   const contentType = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
-  return taggedReply(call, reply(call, 200, body, jsonForm, { 'content-type': contentType, vary: 'Accept' }));
+  return withEtag(call, reply(call, 200, body, jsonForm, { 'content-type': contentType, vary: 'Accept' }));
 }
 
 function aggregatedResource(kind: KindInfo) {
@@ -169,14 +169,14 @@ function aggregatedResource(kind: KindInfo) {
     ...(kind.subresources.length === 0
       ? {}
       : {
-          subresources: kind.subresources.map((sub) => ({
-            subresource: sub.name,
+          subresources: kind.subresources.map((subresource) => ({
+            subresource: subresource.name,
             responseKind: {
-              group: sub.group ?? group,
-              version: sub.group === undefined ? version : sub.version,
-              kind: sub.kind ?? kind.kind,
+              group: subresource.group ?? group,
+              version: subresource.group === undefined ? version : subresource.version,
+              kind: subresource.kind ?? kind.kind,
             },
-            verbs: sub.verbs,
+            verbs: subresource.verbs,
           })),
         }),
   };

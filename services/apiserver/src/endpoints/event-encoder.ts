@@ -1,8 +1,8 @@
 import { type ApiError, groupVersionOf, jsonText, type KindInfo } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import { partialMetadata } from '../printers/partial.js';
-import { tableFor } from '../printers/table.js';
-import { encodeMessage, encodeProtobuf, wrapInEnvelope, watchFrame } from '../protobuf/encode.js';
+import { tableForKind } from '../printers/table.js';
+import { encodeMessage, encodeProtobuf, wrapInEnvelope, encodeWatchFrame } from '../protobuf/encode.js';
 import { transcodeMessage } from '../protobuf/transcode.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { servedForm } from '../storage/stored-object.js';
@@ -16,7 +16,7 @@ const eventPrefixes = {
 const eventSuffix = encoder.encode('}\n');
 
 /** The content type of a watch. Streams other than JSON lines carry the parameter `stream=watch`. */
-export function watchType({ type }: AcceptedForm): string {
+export function watchContentType({ type }: AcceptedForm): string {
   return type === protobufType ? `${protobufType};stream=watch` : 'application/json';
 }
 
@@ -105,11 +105,11 @@ export class EventEncoder {
 
   #encodeProtobufFrame(type: string, stored: StoredObject): Uint8Array {
     const message = cachedProtobufOf(this.#kind, stored);
-    return watchFrame(type, wrapInEnvelope(groupVersionOf(this.#kind), this.#kind.kind, message));
+    return encodeWatchFrame(type, wrapInEnvelope(groupVersionOf(this.#kind), this.#kind.kind, message));
   }
 
   #encode(type: string, object: object): Uint8Array {
-    if (this.#form.type === protobufType) return watchFrame(type, encodeProtobuf(object));
+    if (this.#form.type === protobufType) return encodeWatchFrame(type, encodeProtobuf(object));
     return encoder.encode(`${jsonText({ type, object })}\n`);
   }
 
@@ -121,7 +121,7 @@ export class EventEncoder {
     const { form, version } = this.#form;
     if (form === 'object') return this.#form.type === protobufType ? object : servedForm(this.#kind, object);
     if (form === 'partial') return partialMetadata(object, version);
-    const table = tableFor(this.#kind, [object], {
+    const table = tableForKind(this.#kind, [object], {
       nowMs: this.#world.clock.nowMs(),
       kubernetesVersion: this.#world.kubernetesVersion,
       includeObject: this.#includeObject,

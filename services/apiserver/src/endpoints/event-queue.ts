@@ -16,7 +16,7 @@ interface QueuedEvent extends StreamChunk {
 export class EventQueue {
   #items: QueuedEvent[] = [];
   #queuedBytes = 0;
-  #wake: (() => void) | undefined;
+  #wakeReader: (() => void) | undefined;
   #finished = false;
   /** Called after the queue has exceeded a limit and dropped its events. */
   onOverflow: () => void = () => {};
@@ -24,7 +24,7 @@ export class EventQueue {
    * Fast path: while drain() is idle, each new event is passed here first, and is queued only if this returns
    * false. See `ApiReply.offerChunks`.
    */
-  take: (chunk: StreamChunk) => boolean = () => false;
+  trySend: (chunk: StreamChunk) => boolean = () => false;
 
   /**
    * `span` ends when the event leaves the queue. If it is given, the chunk carries its trace context instead
@@ -33,13 +33,13 @@ export class EventQueue {
   push(bytes: Uint8Array, trace: string | undefined, span?: Span): void {
     if (this.#finished) return;
     const event = { bytes, trace: span?.traceparent ?? trace, span };
-    if (this.#wake !== undefined && this.#items.length === 0 && this.take(event)) {
+    if (this.#wakeReader !== undefined && this.#items.length === 0 && this.trySend(event)) {
       span?.end();
       return;
     }
     this.#items.push(event);
     this.#queuedBytes += bytes.byteLength;
-    this.#wake?.();
+    this.#wakeReader?.();
     if (this.#items.length <= queuedEventsMax && this.#queuedBytes <= queueBytesMax) return;
     this.#items = [];
     this.#queuedBytes = 0;
@@ -54,7 +54,7 @@ export class EventQueue {
       this.#items.push({ bytes: finalEvent, trace: undefined });
       this.#queuedBytes += finalEvent.byteLength;
     }
-    this.#wake?.();
+    this.#wakeReader?.();
   }
 
   /** Yields the events in order until the queue is finished. */
@@ -70,9 +70,9 @@ export class EventQueue {
       if (this.#items.length > 0) continue;
       if (this.#finished) return;
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.#wakeReader = resolve;
       });
-      this.#wake = undefined;
+      this.#wakeReader = undefined;
     }
   }
 }

@@ -32,7 +32,7 @@ export function validateObjectFields(
 
 /** The error of a patch whose result is not a valid object of its kind. The message quotes `badValue`. */
 export function invalidPatchError(why: string, badValue: unknown): ApiError {
-  const value = typeof badValue === 'string' ? badValue : goText(withoutOrdered(badValue));
+  const value = typeof badValue === 'string' ? badValue : goText(withoutOrderedLists(badValue));
   const { reason, field, message } = fieldErrors.invalid('patch', value, why);
   return apiError('Invalid', ` "" is invalid: ${field}: ${message}`, {
     details: { causes: [{ reason, message, field }] },
@@ -46,12 +46,12 @@ export function invalidPatchError(why: string, badValue: unknown): ApiError {
 export function strategicPatchErrorText(decodingError: string): string {
   const match = /cannot unmarshal (\w+) .*into Go struct field .* of type (\S+)$/.exec(decodingError);
   if (match === null) return decodingError;
-  const [, type = '', goTypeName = ''] = match;
+  const [, jsonType = '', goTypeName = ''] = match;
   const expectedKind = goKindOf(goTypeName);
-  const actualKind = { array: 'slice', object: 'map', number: 'int64' }[type] ?? type;
+  const actualKind = { array: 'slice', object: 'map', number: 'int64' }[jsonType] ?? jsonType;
   if (expectedKind === 'slice' || expectedKind === 'map') return `cannot restore ${expectedKind} from ${actualKind}`;
   if (expectedKind === 'struct') return `cannot restore struct from: ${actualKind}`;
-  return expectedKind === 'string' && type === 'number'
+  return expectedKind === 'string' && jsonType === 'number'
     ? 'cannot convert int64 to string'
     : `unrecognized type: ${expectedKind}`;
 }
@@ -89,12 +89,12 @@ function warnOrReject(call: ApiCall, findings: readonly string[], scope: Request
 /**
  * Removes lists with `$setElementOrder`. Kubernetes has merged and removed them before it reports the patch.
  */
-function withoutOrdered(patch: unknown): unknown {
+function withoutOrderedLists(patch: unknown): unknown {
   if (!isObject(patch)) return patch;
   const prefix = '$setElementOrder/';
   return Object.fromEntries(
     Object.entries(patch)
       .filter(([key]) => !key.startsWith(prefix) && !(`${prefix}${key}` in patch))
-      .map(([key, value]) => [key, withoutOrdered(value)]),
+      .map(([key, value]) => [key, withoutOrderedLists(value)]),
   );
 }

@@ -20,7 +20,7 @@ interface ListHead {
 }
 
 /** Writes a list: the text before, between and after its items. */
-interface Writer {
+interface ListWriter {
   readonly head: string;
   item(stored: StoredObject, isFirst: boolean): readonly Uint8Array[];
   readonly tail: string;
@@ -40,32 +40,32 @@ const auditedListBytesMax = 10 * 2 ** 20;
 function listForAudit(context: ListContext, page: readonly StoredObject[]): unknown {
   if (bytesOf(page) > auditedListBytesMax) return undefined;
   const form = { ...context.form, type: jsonForm.type };
-  return parseExact(encodeWhole(writerFor({ ...context, form }, page.length === 0), page).toString());
+  return parseExact(encodeWhole(createWriter({ ...context, form }, page.length === 0), page).toString());
 }
 
 const bytesOf = (page: readonly StoredObject[]) => page.reduce((sum, stored) => sum + stored.bytes, 0);
 
-function encodeWhole(writer: Writer, page: readonly StoredObject[]): Buffer {
-  const written = page.flatMap((stored, at) => writer.item(stored, at === 0));
-  return Buffer.concat([encoder.encode(writer.head), ...written, encoder.encode(writer.tail)]);
+function encodeWhole(writer: ListWriter, page: readonly StoredObject[]): Buffer {
+  const encodedItems = page.flatMap((stored, at) => writer.item(stored, at === 0));
+  return Buffer.concat([encoder.encode(writer.head), ...encodedItems, encoder.encode(writer.tail)]);
 }
 
 async function encodeList(context: ListContext, page: readonly StoredObject[]): Promise<ApiReply> {
   if (context.form.type === protobufType) return protobufListReply(context, page);
   const headers = { 'content-type': context.form.type };
-  const writer = writerFor(context, page.length === 0);
+  const writer = createWriter(context, page.length === 0);
   if (bytesOf(page) > listChunkBytes)
     return { code: 200, headers, body: encodeChunks(writer, page, context), finite: true };
   return { code: 200, headers, body: new Uint8Array(encodeWhole(writer, page)) };
 }
 
 async function* encodeChunks(
-  writer: Writer,
+  writer: ListWriter,
   page: readonly StoredObject[],
   context: ListContext,
 ): AsyncGenerator<StreamChunk> {
   let bufferedParts: Uint8Array[] = [encoder.encode(writer.head)];
-  let size = 0;
+  let bufferedBytes = 0;
   // Forms that take long to encode (YAML, tables) are sent in smaller pieces.
   const timeSlice = new TimeSlice(context);
   // Yield before the first piece too, because many lists may arrive at the same time.
@@ -73,19 +73,19 @@ async function* encodeChunks(
   for (const [at, stored] of page.entries()) {
     for (const bytes of writer.item(stored, at === 0)) {
       bufferedParts.push(bytes);
-      size += bytes.byteLength;
+      bufferedBytes += bytes.byteLength;
     }
-    if (size < listChunkBytes && !timeSlice.isUsedUp) continue;
+    if (bufferedBytes < listChunkBytes && !timeSlice.isUsedUp) continue;
     yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
     bufferedParts = [];
-    size = 0;
+    bufferedBytes = 0;
     await timeSlice.pause();
   }
   bufferedParts.push(encoder.encode(writer.tail));
   yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
 }
 
-function writerFor(context: ListContext, isEmpty: boolean): Writer {
+function createWriter(context: ListContext, isEmpty: boolean): ListWriter {
   const { form, kind, metadata, call, nowMs, kubernetesVersion } = context;
   if (form.form === 'table') {
     const includeObject = includeObjectOf(call);
@@ -138,7 +138,7 @@ function jsonWriter(
   key: 'items' | 'rows',
   isEmpty: boolean,
   toItem: (stored: StoredObject) => unknown,
-): Writer {
+): ListWriter {
   if (!wantsPretty(call)) {
     return {
       head: `${JSON.stringify(head).slice(0, -1)},"${key}":[`,
@@ -155,7 +155,7 @@ function jsonWriter(
 }
 
 /** Kubernetes sorts the keys of YAML, so `items` comes between `apiVersion` and `kind`. */
-function yamlWriter(kind: KindInfo, { apiVersion, ...rest }: ListHead, isEmpty: boolean): Writer {
+function yamlWriter(kind: KindInfo, { apiVersion, ...rest }: ListHead, isEmpty: boolean): ListWriter {
   return {
     head: `${yamlText({ apiVersion })}items:${isEmpty ? ' []' : ''}\n`,
     item: (stored) => [encoder.encode(yamlText([itemOf(kind, stored)]))],

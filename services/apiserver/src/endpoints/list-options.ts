@@ -69,15 +69,15 @@ function listOptionErrors(query: Query): FieldError[] {
   return errors;
 }
 
-function watchOptionErrors(query: Query, sendsInitial: boolean): FieldError[] {
+function watchOptionErrors(query: Query, hasSendInitialEvents: boolean): FieldError[] {
   const errors: FieldError[] = [];
   const field = 'resourceVersionMatch';
   const match = query[field]?.[0] ?? '';
   const forbid = (detail: string) => errors.push(fieldErrors.forbidden(field, detail));
-  if (sendsInitial && match !== 'NotOlderThan')
+  if (hasSendInitialEvents && match !== 'NotOlderThan')
     forbid('sendInitialEvents requires setting resourceVersionMatch to NotOlderThan');
   if (match === '') return errors;
-  if (!sendsInitial)
+  if (!hasSendInitialEvents)
     forbid('resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided');
   if (match !== 'NotOlderThan') errors.push(fieldErrors.notSupported(field, match, ['NotOlderThan']));
   if ((query.continue?.[0] ?? '') !== '')
@@ -127,8 +127,8 @@ export function encodeContinue(kind: KindInfo, namespace: string, continuation: 
 export function decodeContinue(kind: KindInfo, namespace: string, text: string): Continuation {
   const invalidTokenError = (why: string) =>
     statusErrors.badRequest(`invalid continue token: continue key is not valid${why}`);
-  const wrongAt = text.search(text.length % 4 === 1 ? /[^\w-]|.$/ : /[^\w-]/);
-  if (wrongAt >= 0) throw invalidTokenError(`: illegal base64 data at input byte ${wrongAt}`);
+  const invalidByteIndex = text.search(text.length % 4 === 1 ? /[^\w-]|.$/ : /[^\w-]/);
+  if (invalidByteIndex >= 0) throw invalidTokenError(`: illegal base64 data at input byte ${invalidByteIndex}`);
   const token = parseToken(text);
   if (token === undefined) throw invalidTokenError('');
   const { v, rv, start } = token;

@@ -29,7 +29,7 @@ import type { AcceptedForm } from './negotiate.js';
 export type ObjectFilter = (stored: StoredObject) => boolean;
 
 /** The selection of a list or watch by namespace, name, labels and fields. */
-export function selection(
+export function requestFilter(
   kind: KindInfo,
   namespace: string,
   name: string,
@@ -54,7 +54,7 @@ export function selection(
   return { selects, hasSelectors };
 }
 
-const undecodableNamedMax = 5;
+const warningKeysMax = 5;
 /** Maximum of keys per request to the store, used if a selector skips most objects. */
 const storePageMax = 1_000;
 
@@ -84,10 +84,10 @@ export async function listObjects(request: ListRequest): Promise<ApiReply> {
 /** Returns the objects that the query selects, and the metadata of their list. */
 export async function listPage(request: ListRequest) {
   const { kind, namespace, call, warn } = request;
-  const { selects, hasSelectors } = selection(kind, namespace, '', call);
+  const { selects, hasSelectors } = requestFilter(kind, namespace, '', call);
   const options = readListOptions(call.query, 'list');
-  const { objects, undecodable, revision, remaining } = await readListing(request, options, selects);
-  if (undecodable.length > 0) warn(undecodableWarning(undecodable));
+  const { objects, undecodableKeys, revision, remaining } = await readListing(request, options, selects);
+  if (undecodableKeys.length > 0) warn(undecodableWarning(undecodableKeys));
   const metadata = {
     resourceVersion: String(revision),
     ...(remaining === undefined
@@ -104,7 +104,7 @@ export async function listPage(request: ListRequest) {
  */
 export function pacingContext(storage: Storage): EventLoop & Versioned & { readonly nowMs: number } {
   return {
-    turn: storage.beginWork(),
+    yieldToEventLoop: storage.beginWork(),
     monotonicMs: () => storage.monotonicMs(),
     nowMs: storage.nowMs(),
     kubernetesVersion: storage.kubernetesVersion,
@@ -145,13 +145,13 @@ async function readListing(
   // Read from the store, so that unconvertible objects in other namespaces do not block this namespace's
   // deletion.
   if (resourceVersion === undefined && namespace !== '' && cache.failsToConvert())
-    return storePage(request, { after: '', revision: await storage.currentRevision(), limit }, selects);
+    return readStorePage(request, { after: '', revision: await storage.currentRevision(), limit }, selects);
   if (resourceVersion === undefined) await storage.consistentCache(kind, call.signal);
   else if (!allowsStale(options, 'list')) return readPageAtRevision(request, resourceVersion, limit, selects);
   else await cache.waitFor(resourceVersion, call.signal);
   const page = { after: '', limit: resourceVersion === 0 ? 0 : limit };
   const revision = request.stale?.staleRevision(cache);
-  if (revision !== undefined) return storePage(request, { ...page, revision }, selects);
+  if (revision !== undefined) return readStorePage(request, { ...page, revision }, selects);
   return readCachePage(request, page, selects);
 }
 
@@ -161,7 +161,7 @@ async function readCachePage(
   selects: ObjectFilter,
 ): Promise<Listing> {
   const cache = storage.cache(kind);
-  const { undecodable, revision } = cache;
+  const { undecodableKeys, revision } = cache;
   const timeSlice = new TimeSlice(pacingContext(storage));
   const selectedObjects: StoredObject[] = [];
   for (const stored of cache.page(namespace, after)) {
@@ -170,9 +170,9 @@ async function readCachePage(
   }
   const lastOnPage = selectedObjects[limit - 1];
   if (limit === 0 || lastOnPage === undefined || selectedObjects.length <= limit)
-    return { objects: selectedObjects, undecodable, revision };
+    return { objects: selectedObjects, undecodableKeys, revision };
   const remaining = { after: lastOnPage.key, count: selectedObjects.length - limit };
-  return { objects: selectedObjects.slice(0, limit), undecodable, revision, remaining };
+  return { objects: selectedObjects.slice(0, limit), undecodableKeys, revision, remaining };
 }
 
 async function readPageAtRevision(
@@ -183,11 +183,11 @@ async function readPageAtRevision(
 ): Promise<Listing> {
   const current = await request.storage.currentRevision();
   if (revision > current) throw statusErrors.tooLargeResourceVersion(revision, current);
-  return storePage(request, { after: '', revision, limit }, selects);
+  return readStorePage(request, { after: '', revision, limit }, selects);
 }
 
 /** Reads objects from the store at one revision until `limit` objects are selected. */
-async function storePage(
+async function readStorePage(
   { storage, kind, namespace }: ListRequest,
   options: { readonly after: string; readonly revision: number; readonly limit: number },
   selects: ObjectFilter,
@@ -195,24 +195,24 @@ async function storePage(
   const { revision } = options;
   const limit = options.limit === 0 ? Number.POSITIVE_INFINITY : options.limit;
   const objects: StoredObject[] = [];
-  const undecodable: string[] = [];
-  const turn = storage.beginWork();
+  const undecodableKeys: string[] = [];
+  const yieldToEventLoop = storage.beginWork();
   let { after } = options;
-  let size = Math.min(storePageMax, limit);
+  let batchSize = Math.min(storePageMax, limit);
   for (;;) {
-    const batch = await storage.pageAt(kind, { namespace, after, revision, limit: size });
-    undecodable.push(...batch.undecodable);
+    const batch = await storage.pageAt(kind, { namespace, after, revision, limit: batchSize });
+    undecodableKeys.push(...batch.undecodableKeys);
     for (const [at, stored] of batch.objects.entries()) {
       if (!selects(stored)) continue;
       objects.push(stored);
       const remainingCount = batch.objects.length - at - 1 + (batch.remaining?.count ?? 0);
       if (objects.length < limit || remainingCount === 0) continue;
-      return { objects, undecodable, revision, remaining: { after: stored.key, count: remainingCount } };
+      return { objects, undecodableKeys, revision, remaining: { after: stored.key, count: remainingCount } };
     }
-    if (batch.remaining === undefined) return { objects, undecodable, revision };
+    if (batch.remaining === undefined) return { objects, undecodableKeys, revision };
     after = batch.remaining.after;
-    size = Math.min(storePageMax, size * 2);
-    await turn();
+    batchSize = Math.min(storePageMax, batchSize * 2);
+    await yieldToEventLoop();
   }
 }
 
@@ -226,7 +226,7 @@ async function readNextPage(
   selects: ObjectFilter,
 ): Promise<Listing> {
   try {
-    return await storePage(request, continuation, selects);
+    return await readStorePage(request, continuation, selects);
   } catch (error) {
     if (!(error instanceof ApiError) || error.reason !== 'Expired') throw error;
     const { kind, namespace } = request;
@@ -243,7 +243,7 @@ const expiredText =
 
 /** The text is sent as a Warning header, so it contains printable ASCII only. */
 function undecodableWarning(keys: readonly string[]): string {
-  const listedKeys = keys.slice(0, undecodableNamedMax).map((key) => key.replace(/[^\x20-\x7e]/g, '?'));
+  const listedKeys = keys.slice(0, warningKeysMax).map((key) => key.replace(/[^\x20-\x7e]/g, '?'));
   const overflowText = keys.length > listedKeys.length ? ` and ${keys.length - listedKeys.length} more` : '';
   return `left out, since the store holds no object there: ${listedKeys.join(', ')}${overflowText}`;
 }

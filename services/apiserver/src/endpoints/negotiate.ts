@@ -227,7 +227,7 @@ export function wantsPretty(call: ApiCall): boolean {
 }
 
 /** Adds the hash of the body as its ETag, and returns 304 if the client already has this version. */
-export function taggedReply(
+export function withEtag(
   call: ApiCall,
   response: ApiReply & { readonly body: Uint8Array },
   hash = createHash('sha512').update(response.body).digest('hex').toUpperCase(),

@@ -17,7 +17,7 @@ import type { ObjectRef } from '../objects/preconditions.js';
 import { checkNameMatchesUrl, checkNamespace } from '../objects/preconditions.js';
 import { continueTrace } from '../objects/trace-annotation.js';
 import { partialMetadata } from '../printers/partial.js';
-import { tableFor } from '../printers/table.js';
+import { tableForKind } from '../printers/table.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { DeleteOptions } from '../request/delete-options.js';
 import { readBoolean } from '../request/request-info.js';
@@ -83,12 +83,12 @@ async function readFromCache(request: ObjectCall, revision: number): Promise<Rea
 
 export async function createObject(request: ObjectCall): Promise<ApiReply> {
   const { kind, namespace, scope, apiObjects } = request;
-  const sent = decodeBody(request);
-  checkNamespace(request, sent);
-  const span = continueTrace(scope, kind, sent);
-  const traced = span === undefined ? scope : { ...scope, trace: span.traceparent };
+  const sentObject = decodeBody(request);
+  checkNamespace(request, sentObject);
+  const span = continueTrace(scope, kind, sentObject);
+  const tracedScope = span === undefined ? scope : { ...scope, trace: span.traceparent };
   try {
-    const created = await apiObjects.create(traced, kind, namespace, sent);
+    const created = await apiObjects.create(tracedScope, kind, namespace, sentObject);
     span?.end();
     return objectReply(request, 201, created);
   } catch (error) {
@@ -99,9 +99,9 @@ export async function createObject(request: ObjectCall): Promise<ApiReply> {
 
 export async function updateObject(request: ObjectCall): Promise<ApiReply> {
   const { scope, apiObjects } = request;
-  const sent = decodeBody(request);
-  checkNameMatchesUrl(request, sent);
-  const { object, created } = await apiObjects.update(scope, objectRefOf(request), sent, aspectOf(request));
+  const sentObject = decodeBody(request);
+  checkNameMatchesUrl(request, sentObject);
+  const { object, created } = await apiObjects.update(scope, objectRefOf(request), sentObject, aspectOf(request));
   return objectReply(request, created ? 201 : 200, object);
 }
 
@@ -116,7 +116,7 @@ export async function deleteObject(request: ObjectCall): Promise<ApiReply> {
   const { kind, name, apiObjects, call, form } = request;
   const scope = deletionScope(request);
   const { object, isRemoved } = await apiObjects.delete(scope, objectRefOf(request), readDeleteOptions(call));
-  if (!isRemoved && legacyPropagationPolicy(sentDeleteOptions(call)) === 'Background')
+  if (!isRemoved && legacyPropagationPolicy(rawDeleteOptions(call)) === 'Background')
     return objectReply(request, 202, object);
   if (!isRemoved || builtInOf(kind)?.returnsDeleted) return objectReply(request, 200, object);
   const group = kind.group === '' ? {} : { group: kind.group };
@@ -201,11 +201,11 @@ function aspectOf({ subresource }: ObjectCall): Aspect {
 }
 
 function readDeleteOptions(call: ApiCall): DeleteOptions {
-  return parseDeleteOptions(sentDeleteOptions(call));
+  return parseDeleteOptions(rawDeleteOptions(call));
 }
 
 /** Reads DeleteOptions from the body. Query parameters are used only if there is no body. */
-function sentDeleteOptions(call: ApiCall): Record<string, unknown> {
+function rawDeleteOptions(call: ApiCall): Record<string, unknown> {
   if (call.body.byteLength > 0)
     return decodeAs(deleteOptionsType, parseOptionalBody(call), 'DeleteOptions').object;
   const { query } = call;
@@ -271,7 +271,7 @@ function replyInForm(request: ObjectCall, code: number, read: ReadObject): ApiRe
   return reply(
     call,
     code,
-    tableFor(kind, [object], {
+    tableForKind(kind, [object], {
       nowMs: world.clock.nowMs(),
       includeObject,
       metadata,

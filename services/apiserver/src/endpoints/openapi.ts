@@ -1,7 +1,7 @@
-import type { Turn } from '../openapi/contract.js';
+import type { YieldToEventLoop } from '../openapi/contract.js';
 import type { Documents } from '../openapi/documents.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
-import { taggedReply } from './negotiate.js';
+import { withEtag } from './negotiate.js';
 
 /**
  * Serves /openapi/v2 and /openapi/v3, which kubectl uses to validate, apply and explain objects. Returns
@@ -11,15 +11,15 @@ import { taggedReply } from './negotiate.js';
 export async function serveOpenApi(
   call: ApiCall,
   path: string,
-  turn: Turn,
+  yieldToEventLoop: YieldToEventLoop,
   getDocuments: () => Documents,
 ): Promise<ApiReply | undefined> {
   if (!path.startsWith('/openapi/')) return undefined;
   const documents = getDocuments();
-  if (path === '/openapi/v2') return v2(call, turn, documents);
-  if (path === '/openapi/v3' || path === '/openapi/v3/') return v3IndexReply(call, turn, documents);
+  if (path === '/openapi/v2') return v2Reply(call, yieldToEventLoop, documents);
+  if (path === '/openapi/v3' || path === '/openapi/v3/') return v3IndexReply(call, yieldToEventLoop, documents);
   if (!path.startsWith('/openapi/v3/')) return undefined;
-  const document = await documents.v3(path.slice('/openapi/v3/'.length), turn);
+  const document = await documents.v3(path.slice('/openapi/v3/'.length), yieldToEventLoop);
   if (document === undefined) return undefined;
   const { hash, body } = document;
   const requestedHash = call.query.hash?.[0];
@@ -33,18 +33,18 @@ export async function serveOpenApi(
       ? { 'cache-control': 'no-cache, private' }
       : { 'cache-control': 'public, immutable', expires: 'Fri, 01 Jan 2100 00:00:00 GMT' };
   const headers = { 'content-type': 'application/json', vary: 'Accept', ...cacheHeaders };
-  return taggedReply(call, { code: 200, headers, body }, hash);
+  return withEtag(call, { code: 200, headers, body }, hash);
 }
 
-async function v3IndexReply(call: ApiCall, turn: Turn, documents: Documents): Promise<ApiReply> {
+async function v3IndexReply(call: ApiCall, yieldToEventLoop: YieldToEventLoop, documents: Documents): Promise<ApiReply> {
   const paths: Record<string, { readonly serverRelativeURL: string }> = {};
   for (const name of documents.names) {
-    const hash = (await documents.v3(name, turn))?.hash ?? '';
+    const hash = (await documents.v3(name, yieldToEventLoop))?.hash ?? '';
     paths[name] = { serverRelativeURL: `/openapi/v3/${name}?hash=${hash}` };
   }
   const body = new TextEncoder().encode(JSON.stringify({ paths }));
   const headers = { 'content-type': 'application/json', 'cache-control': 'no-cache, private' };
-  return taggedReply(call, { code: 200, headers, body });
+  return withEtag(call, { code: 200, headers, body });
 }
 
 const protobufAccept = 'application/com.github.proto-openapi.spec.v2@v1.0+protobuf';
@@ -52,10 +52,10 @@ const protobufAccept = 'application/com.github.proto-openapi.spec.v2@v1.0+protob
 const protobufType = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf';
 
 /** Old versions of kubectl request v2 only as protobuf. Other clients get JSON. */
-async function v2(call: ApiCall, turn: Turn, documents: Documents): Promise<ApiReply> {
+async function v2Reply(call: ApiCall, yieldToEventLoop: YieldToEventLoop, documents: Documents): Promise<ApiReply> {
   const wantsProtobuf = (call.headers.accept ?? '').includes(protobufAccept);
-  const { body, hash } = await documents.v2(wantsProtobuf ? 'protobuf' : 'json', turn);
+  const { body, hash } = await documents.v2(wantsProtobuf ? 'protobuf' : 'json', yieldToEventLoop);
   const type = wantsProtobuf ? protobufType : 'application/json';
   const headers = { 'content-type': type, vary: 'Accept', 'cache-control': 'no-cache, private' };
-  return taggedReply(call, { code: 200, headers, body }, hash);
+  return withEtag(call, { code: 200, headers, body }, hash);
 }

@@ -37,17 +37,17 @@ export async function protobufListReply(context: ListContext, page: readonly Sto
   return { code: 200, headers, body: new Uint8Array(Buffer.concat([head, ...items, tail])) };
 }
 
-async function* streamChunks({ turn }: ListContext, parts: readonly Uint8Array[]): AsyncGenerator<StreamChunk> {
+async function* streamChunks({ yieldToEventLoop }: ListContext, parts: readonly Uint8Array[]): AsyncGenerator<StreamChunk> {
   let bufferedParts: Uint8Array[] = [];
-  let size = 0;
+  let bufferedBytes = 0;
   for (const bytes of parts) {
     bufferedParts.push(bytes);
-    size += bytes.byteLength;
-    if (size < listChunkBytes) continue;
+    bufferedBytes += bytes.byteLength;
+    if (bufferedBytes < listChunkBytes) continue;
     yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
     bufferedParts = [];
-    size = 0;
-    await turn();
+    bufferedBytes = 0;
+    await yieldToEventLoop();
   }
   yield { bytes: Buffer.concat(bufferedParts), trace: undefined };
 }

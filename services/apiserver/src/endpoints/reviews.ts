@@ -13,7 +13,7 @@ import {
 } from '@kubelab/api';
 import type { Attributes } from '../auth/attributes.js';
 import type { Authorizer } from '../auth/authorize.js';
-import { unlistedNodeRules } from '../auth/authorize.js';
+import { nodeRulesError } from '../auth/authorize.js';
 import type { Tokens } from '../auth/tokens/index.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import type { UserInfo } from '../request/scope.js';
@@ -37,13 +37,13 @@ const authorizationGroup = 'authorization.k8s.io';
 export async function handleReview(dependencies: ReviewDependencies, request: ObjectCall): Promise<ApiReply> {
   const { kind, call, form, world, scope, apiObjects } = request;
   const nowMs = world.clock.nowMs();
-  const { object: sent } = decodeObject(kind, parseBody(call).value);
-  normalizeObject(kind, sent);
-  trackUpdate({ kind, manager: scope.fieldManager, subresource: '', nowMs }, undefined, sent);
-  const target = { ...request, name: sent.metadata.name };
+  const { object: sentReview } = decodeObject(kind, parseBody(call).value);
+  normalizeObject(kind, sentReview);
+  trackUpdate({ kind, manager: scope.fieldManager, subresource: '', nowMs }, undefined, sentReview);
+  const target = { ...request, name: sentReview.metadata.name };
   const object = hasFeature(world, 'ExcludeAdmissionWebhookVirtualResources')
-    ? sent
-    : (await apiObjects.admitRequestBody(scope, target, { bodyKind: kind, body: sent })).body;
+    ? sentReview
+    : (await apiObjects.admitRequestBody(scope, target, { bodyKind: kind, body: sentReview })).body;
   const spec = isObject(object.spec) ? object.spec : {};
   const status = (await handlers[kind.kind]?.(dependencies, call, spec, object.metadata)) ?? {};
   const metadata =
@@ -105,7 +105,7 @@ const handlers: Readonly<
         ...(resourceNames === undefined ? {} : { resourceNames }),
       })),
       nonResourceRules: nonResourceRules.map(({ verbs, nonResourceURLs }) => ({ verbs, nonResourceURLs })),
-      incomplete: errors.includes(unlistedNodeRules),
+      incomplete: errors.includes(nodeRulesError),
       ...(errors.length === 0 ? {} : { evaluationError: errors.join(', ') }),
     };
   },
@@ -126,16 +126,16 @@ async function reviewToken(tokens: Tokens, spec: Spec): Promise<object> {
   if (typeof token !== 'string' || token === '')
     throw statusErrors.badRequest('token is required for TokenReview in authentication');
   const requestedAudiences = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
-  const verdict = await tokens.authenticate(token, requestedAudiences.length === 0 ? undefined : requestedAudiences);
-  if (!verdict.isValid)
+  const result = await tokens.authenticate(token, requestedAudiences.length === 0 ? undefined : requestedAudiences);
+  if (!result.isValid)
     return {
       user: {},
-      error: verdict.reason === 'invalid bearer token' ? verdict.reason : `[invalid bearer token, ${verdict.reason}]`,
+      error: result.reason === 'invalid bearer token' ? result.reason : `[invalid bearer token, ${result.reason}]`,
     };
   return {
     authenticated: true,
-    user: userStatus(verdict.user),
-    ...(requestedAudiences.length === 0 ? { audiences: tokens.config.audiences } : { audiences: verdict.audiences }),
+    user: userStatus(result.user),
+    ...(requestedAudiences.length === 0 ? { audiences: tokens.config.audiences } : { audiences: result.audiences }),
   };
 }
 

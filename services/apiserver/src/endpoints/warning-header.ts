@@ -12,14 +12,14 @@ const itemCharactersMax = 256;
 export function warningHeader(warnings: readonly string[]): string | undefined {
   const texts = [...new Set(warnings)].filter((text) => text !== '' && !/\p{Cc}/u.test(text));
   const exceedsLimit = texts.reduce((sum, text) => sum + [...text].length, 0) > totalCharactersMax;
-  const includedTexts = exceedsLimit ? withinTotal(texts) : texts;
+  const includedTexts = exceedsLimit ? truncateWarnings(texts) : texts;
   if (includedTexts.length === 0) return undefined;
   const quoted = includedTexts.map((text) => `299 - "${text.replace(/["\\]/g, '\\$&')}"`);
   return encodeHeaderValue(quoted.join(', '));
 }
 
 /** Shortens each warning, and omits the last ones if they still exceed the total limit. */
-function withinTotal(texts: readonly string[]): string[] {
+function truncateWarnings(texts: readonly string[]): string[] {
   const includedTexts: string[] = [];
   let remainingCharacters = totalCharactersMax;
   for (const text of texts) {

@@ -9,7 +9,7 @@ export interface WatchChange {
 }
 
 /** Delivers the events of one watch to its client. */
-export interface WatchOutlet {
+export interface WatchSink {
   send(change: WatchChange): void;
   /** Ends the watch after sending `finalEvent`, if given. */
   finish(finalEvent: Uint8Array | undefined): void;
@@ -18,7 +18,7 @@ export interface WatchOutlet {
 }
 
 /**
- * Sits between the cache and a WatchOutlet, so that injected faults can act on open watches. The gate
+ * Sits between the cache and a WatchSink, so that injected faults can act on open watches. The gate
  * preserves the order of all calls, and forwards them immediately if no fault is active.
  */
 export interface WatchGate {

@@ -7,13 +7,13 @@ import type { CacheEvent } from '../storage/event-window.js';
 import type { Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import type { WatchCache } from '../storage/watch-cache.js';
-import { EventEncoder, watchType } from './event-encoder.js';
+import { EventEncoder, watchContentType } from './event-encoder.js';
 import { EventQueue, queuedEventsMax } from './event-queue.js';
 import type { ObjectFilter, StaleReads } from './list.js';
 import { type ListOptions, readListOptions } from './list-options.js';
 import { type AcceptedForm, includeObjectOf } from './negotiate.js';
-import type { WatchChange, WatchGate, WatchOutlet } from './watch-gate.js';
-import { watchSelection } from './watch-selection.js';
+import type { WatchChange, WatchGate, WatchSink } from './watch-gate.js';
+import { watchFilter } from './watch-selection.js';
 
 const bookmarkEveryMs = 60_000;
 const timeoutSecondsDefault = 1_800;
@@ -32,9 +32,9 @@ export interface WatchDependencies {
   readonly storage: Storage;
   readonly tracer: Tracer;
   /** Counts events for /metrics. */
-  readonly sent: { value: number };
-  readonly openGate: (outlet: WatchOutlet) => WatchGate;
-  readonly stale: StaleReads | undefined;
+  readonly sentEvents: { value: number };
+  readonly openGate: (outlet: WatchSink) => WatchGate;
+  readonly staleReads: StaleReads | undefined;
 }
 
 /**
@@ -52,7 +52,7 @@ export interface WatchDependencies {
  * Like in Kubernetes, two errors are sent as an ERROR event: 410 if the changes after n are no longer kept,
  * and 504 if the cache does not reach n in time.
  */
-export async function watch(
+export async function serveWatch(
   dependencies: WatchDependencies,
   kind: KindInfo,
   scope: { readonly namespace: string; readonly name: string },
@@ -60,10 +60,10 @@ export async function watch(
   form: AcceptedForm,
 ): Promise<ApiReply> {
   const { world } = dependencies;
-  const selects = watchSelection(kind, scope, call);
+  const selects = watchFilter(kind, scope, call);
   const options = readListOptions(call.query, 'watch');
   const encoder = new EventEncoder(kind, form, includeObjectOf(call), world);
-  const headers = { 'content-type': watchType(form), 'transfer-encoding': 'chunked' };
+  const headers = { 'content-type': watchContentType(form), 'transfer-encoding': 'chunked' };
   try {
     const start = await resolveStart(dependencies, kind, options, call.signal);
     const stream = startStream(dependencies, call, options, { ...start, selects, encoder });
@@ -83,7 +83,7 @@ interface WatchStart {
 }
 
 async function resolveStart(
-  { storage, stale }: WatchDependencies,
+  { storage, staleReads }: WatchDependencies,
   kind: KindInfo,
   options: ListOptions,
   signal: AbortSignal,
@@ -95,7 +95,7 @@ async function resolveStart(
   // If the watch starts at a revision that this cache has not reached, it need not wait: the changes arrive
   // later.
   else await cache.waitFor(sendsInitialState ? resourceVersion : 0, signal);
-  const staleRevision = stale?.staleRevision(cache);
+  const staleRevision = staleReads?.staleRevision(cache);
   const staleObjects = staleRevision === undefined ? undefined : cache.pageAt(staleRevision, '', '');
   if (staleRevision !== undefined && staleObjects !== undefined) return { cache, startRevision: staleRevision, initialObjects: staleObjects };
   if (sendsInitialState) return { cache, startRevision: cache.revision, initialObjects: cache.all() };
@@ -170,24 +170,24 @@ function startStream(
   return {
     body: streamBody(initialChunks, initialEventsBookmark, queue, stopWatch),
     setChunkSink: (take) => {
-      queue.take = take;
+      queue.trySend = take;
     },
   };
 }
 
 /** Returns the function that encodes a change and queues it for the client. */
 function createSender(
-  { sent, tracer }: WatchDependencies,
+  { sentEvents, tracer }: WatchDependencies,
   call: ApiCall,
   { cache, encoder }: ActiveWatch,
   queue: EventQueue,
-): WatchOutlet['send'] {
+): WatchSink['send'] {
   const { kind } = cache;
   return (change) => {
     const { type, stored, revision, trace } = change;
     try {
       const chunk = type === 'DELETED' ? encoder.encodeDeletion(stored, revision) : encoder.encodeChange(type, stored);
-      sent.value += 1;
+      sentEvents.value += 1;
       const hasSpan = countWatcher(cache, revision) <= spansPerChangeMax;
       queue.push(chunk, trace, hasSpan ? watchSpan(tracer, call, kind, change) : undefined);
     } catch (error) {
@@ -205,10 +205,10 @@ function createSender(
 async function* initialEvents(
   initial: readonly StoredObject[],
   { selects, encoder }: Pick<ActiveWatch, 'selects' | 'encoder'>,
-  turn: () => Promise<void>,
+  yieldToEventLoop: () => Promise<void>,
 ): AsyncGenerator<StreamChunk> {
   for (const [index, stored] of initial.entries()) {
-    if ((index + 1) % initialEventsPerYield === 0) await turn();
+    if ((index + 1) % initialEventsPerYield === 0) await yieldToEventLoop();
     if (selects(stored)) yield { bytes: encoder.encodeChange('ADDED', stored), trace: stored.trace };
   }
 }

@@ -11,7 +11,7 @@ const optionKinds: Readonly<Record<string, string>> = {
 };
 /** Go's unicode.IsPrint. */
 const printablePattern = /[\p{L}\p{M}\p{N}\p{P}\p{S} ]/u;
-const validations = ['', 'Ignore', 'Strict', 'Warn'];
+const validationModes = ['', 'Ignore', 'Strict', 'Warn'];
 
 /**
  * Checks the parameters of a write before anything else, like Kubernetes checks its CreateOptions,
@@ -30,8 +30,8 @@ export function checkWriteOptions(call: ApiCall): void {
  * truncated as in Kubernetes.
  */
 export function managerOf({ headers, query }: ApiCall): string {
-  const [sent = ''] = query.fieldManager ?? [];
-  if (sent !== '') return sent;
+  const [explicitManager = ''] = query.fieldManager ?? [];
+  if (explicitManager !== '') return explicitManager;
   const [agent = ''] = (headers['user-agent'] ?? 'unknown').split('/', 1);
   if (agent.length <= managerBytesMax && /^[ -~]*$/.test(agent)) return agent;
   let [name, bytes] = ['', 0];
@@ -74,18 +74,18 @@ function commonErrors(call: ApiCall): FieldError[] {
       field: 'fieldManager',
       message: `Too long: may not be more than ${managerBytesMax} bytes`,
     });
-  else errors.push(...unprintable(manager));
+  else errors.push(...unprintableErrors(manager));
   errors.push(...dryRunErrors(call));
-  if (!validations.includes(validation))
+  if (!validationModes.includes(validation))
     errors.push({
       reason: 'FieldValueNotSupported',
       field: 'fieldValidation',
-      message: `Unsupported value: ${JSON.stringify(validation)}: supported values: ${quoteAll(validations)}`,
+      message: `Unsupported value: ${JSON.stringify(validation)}: supported values: ${quoteAll(validationModes)}`,
     });
   return errors;
 }
 
-function unprintable(manager: string): FieldError[] {
+function unprintableErrors(manager: string): FieldError[] {
   let position = 0;
   for (const character of manager) {
     if (!printablePattern.test(character)) {

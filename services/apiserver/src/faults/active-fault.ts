@@ -17,7 +17,7 @@ interface ActiveFaultOptions extends DesiredFault<ApiFault> {
   /**
    * The match counter that all apiservers share in etcd. Undefined if this apiserver counts matches locally.
    */
-  readonly shared: SharedCount | undefined;
+  readonly sharedCount: SharedCount | undefined;
 }
 
 /**
@@ -28,7 +28,7 @@ export class ActiveFault {
   readonly id: string;
   readonly fault: ApiFault;
   readonly staleRevision: number;
-  readonly shared: SharedCount | undefined;
+  readonly sharedCount: SharedCount | undefined;
   readonly warnings = new Set<string>();
   readonly #telemetry: Telemetry;
   readonly #healListeners = new Set<() => void>();
@@ -36,11 +36,11 @@ export class ActiveFault {
   #hitCount = 0;
   #isHealed = false;
 
-  constructor({ id, fault, telemetry, revision, shared }: ActiveFaultOptions) {
+  constructor({ id, fault, telemetry, revision, sharedCount }: ActiveFaultOptions) {
     this.id = id;
     this.fault = fault;
     this.staleRevision = fault.revision ?? revision;
-    this.shared = shared;
+    this.sharedCount = sharedCount;
     this.#telemetry = telemetry;
   }
 
@@ -64,9 +64,9 @@ export class ActiveFault {
     // After `skip` plus `count` matches, every further match has the same outcome, so the shared counter is
     // no longer needed.
     const isSettled = this.#matchCount >= skip + (count ?? 0);
-    return this.shared === undefined || isSettled
+    return this.sharedCount === undefined || isSettled
       ? decideHit(this.#matchCount + 1)
-      : this.shared.increment().then(decideHit);
+      : this.sharedCount.increment().then(decideHit);
   }
 
   /**

@@ -4,7 +4,7 @@ import { type FaultList, faultService } from '@kubelab/component';
 import type { WireContext, WireService } from '@kubelab/wire';
 import type { Timer } from '@kubelab/world';
 import type { CustomResources } from '../crd/custom-resources.js';
-import type { WatchGate, WatchOutlet } from '../endpoints/watch-gate.js';
+import type { WatchGate, WatchSink } from '../endpoints/watch-gate.js';
 import type { ApiCall } from '../request/contract.js';
 import type { RequestInfo, ResourceInfo } from '../request/request-info.js';
 import type { Storage } from '../storage/storage.js';
@@ -98,11 +98,11 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
    * Returns the gate through which faults act on a watch. If observers already received an ObservedRequest
    * for this watch, the gate reuses it.
    */
-  watch(
+  interceptWatch(
     call: ApiCall,
     info: ResourceInfo,
     knownRequest: ObservedRequest | undefined,
-    outlet: WatchOutlet,
+    outlet: WatchSink,
   ): WatchGate {
     let request = knownRequest;
     const watch: FaultyWatch = new FaultyWatch({
@@ -121,10 +121,10 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
     return watch;
   }
 
-  #activate({ id, fault }: DesiredFault<ApiFault>, shared: SharedCount | undefined): ActiveFault {
+  #activate({ id, fault }: DesiredFault<ApiFault>, sharedCount: SharedCount | undefined): ActiveFault {
     // Any cache will do: each loaded cache knows the latest revision of the whole store.
     const { revision } = this.#storage.cache(namespaceKind);
-    const activeFault = new ActiveFault({ id, fault, shared, revision, telemetry: this.#context.telemetry });
+    const activeFault = new ActiveFault({ id, fault, sharedCount, revision, telemetry: this.#context.telemetry });
     this.#counterRemovals.get(id)?.cancel();
     this.#faults.set(id, activeFault);
     for (const watch of this.#watches) watch.considerFault(activeFault);
@@ -132,14 +132,14 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
   }
 
   #heal(activeFault: ActiveFault): void {
-    const { id, shared } = activeFault;
+    const { id, sharedCount } = activeFault;
     if (this.#faults.get(id) !== activeFault) return;
     this.#faults.delete(id);
     activeFault.heal();
-    if (shared === undefined) return;
+    if (sharedCount === undefined) return;
     const remove = () => {
       this.#counterRemovals.delete(id);
-      void shared.remove();
+      void sharedCount.remove();
     };
     this.#counterRemovals.set(id, this.#context.world.timers.setTimeout(remove, countRetentionMs));
   }
@@ -164,16 +164,16 @@ export class ApiFaults implements ApiFaultControl, FaultList<ApiFault> {
 
 /** An unknown resource is not an error, because its CRD may be created later. */
 function resourceWarnings(fault: ApiFault, kinds: readonly KindInfo[]): string[] {
-  const selected = kinds.filter(({ group, resource, subresources }) =>
+  const matchingKinds = kinds.filter(({ group, resource, subresources }) =>
     ['', ...subresources.map(({ name }) => name)].some((subresource) =>
       selectsResource(fault, { group, resource, subresource }),
     ),
   );
-  if (selected.length === 0)
+  if (matchingKinds.length === 0)
     return [
       `${fault.resource} is no built-in or custom resource so far; 'kubectl api-resources' lists their plural names`,
     ];
-  if (fault.namespace !== undefined && !selected.some(({ namespaced }) => namespaced))
+  if (fault.namespace !== undefined && !matchingKinds.some(({ namespaced }) => namespaced))
     return [`${fault.resource} have no namespace, so no request matches`];
   return [];
 }

@@ -29,7 +29,7 @@ export class FaultyRequest {
   readonly request: ObservedRequest;
   readonly #dependencies: FaultyRequestDependencies;
   readonly #call: ApiCall;
-  #stale: ActiveFault | undefined;
+  #staleListFault: ActiveFault | undefined;
 
   constructor(dependencies: FaultyRequestDependencies, call: ApiCall, request: ObservedRequest) {
     this.#dependencies = dependencies;
@@ -44,7 +44,7 @@ export class FaultyRequest {
       if (await activeFault.countMatch(this.#call, this.request)) await this.#delay(activeFault);
     const failFault = await this.#findFirstHit('fail');
     if (failFault !== undefined) throw injectedError(failFault, this.request);
-    if (this.request.allowsStale) this.#stale = await this.#findFirstHit('staleList');
+    if (this.request.allowsStale) this.#staleListFault = await this.#findFirstHit('staleList');
     else if (this.request.resourceVersion === '') await this.#matchConsistentRead();
   }
 
@@ -54,19 +54,19 @@ export class FaultyRequest {
         activeFault.warnings.add(
           'reads without a resourceVersion were not affected: Kubernetes answers them with the latest state',
         );
-      else if (this.#stale === undefined && (await activeFault.countMatch(this.#call, this.request)))
-        this.#stale = activeFault;
+      else if (this.#staleListFault === undefined && (await activeFault.countMatch(this.#call, this.request)))
+        this.#staleListFault = activeFault;
     }
   }
 
   /** Returns the earlier revision that a list shows, or undefined for the current one. */
   staleRevision(cache: WatchCache): number | undefined {
-    if (this.#stale === undefined) return undefined;
-    const targetRevision = Math.max(this.#stale.staleRevision, Number(this.request.resourceVersion));
+    if (this.#staleListFault === undefined) return undefined;
+    const targetRevision = Math.max(this.#staleListFault.staleRevision, Number(this.request.resourceVersion));
     // The list cannot be older than the watch cache's history, or the watch that follows would expire.
     if (targetRevision < cache.earliestRevision)
-      this.#stale.warnings.add(
-        `lists of ${cache.kind.resource} showed a later revision than ${this.#stale.staleRevision}: the earliest in the watch cache`,
+      this.#staleListFault.warnings.add(
+        `lists of ${cache.kind.resource} showed a later revision than ${this.#staleListFault.staleRevision}: the earliest in the watch cache`,
       );
     return Math.min(Math.max(targetRevision, cache.earliestRevision), cache.revision);
   }
@@ -81,7 +81,7 @@ export class FaultyRequest {
     if (!isLost) return response;
     void discardBody(response.body);
     response.upgrade?.close();
-    return { ...reply(this.#call, 504, timedOut().status, jsonForm), lost: true };
+    return { ...reply(this.#call, 504, timeoutError().status, jsonForm), lost: true };
   }
 
   get #observers(): readonly ClientObserver[] {
@@ -128,7 +128,7 @@ export class FaultyRequest {
     });
     delayedRequests.delete(this);
     for (const cleanup of cleanups) cleanup();
-    if (!mayProceed) throw timedOut();
+    if (!mayProceed) throw timeoutError();
   }
 }
 
@@ -146,6 +146,6 @@ function tooManyRequests(retryAfterSeconds: number): ApiError {
   return statusErrors.tooManyRequests('Too many requests, please try again later.', retryAfterSeconds);
 }
 
-function timedOut(): ApiError {
+function timeoutError(): ApiError {
   return statusErrors.timeout('request did not complete within the allotted timeout', 0);
 }

@@ -1,6 +1,6 @@
 import type { Timer, World } from '@kubelab/world';
 import { queueBytesMax, queuedEventsMax } from '../endpoints/event-queue.js';
-import type { WatchChange, WatchGate, WatchOutlet } from '../endpoints/watch-gate.js';
+import type { WatchChange, WatchGate, WatchSink } from '../endpoints/watch-gate.js';
 import type { ApiCall } from '../request/contract.js';
 import type { ActiveFault } from './active-fault.js';
 import type { ClientObserver, ObservedEvent, ObservedRequest } from './contract.js';
@@ -11,7 +11,7 @@ export interface FaultyWatchOptions {
   readonly call: ApiCall;
   readonly getRequest: () => ObservedRequest;
   readonly getObservers: () => readonly ClientObserver[] | undefined;
-  readonly outlet: WatchOutlet;
+  readonly outlet: WatchSink;
   readonly onClose: () => void;
 }
 
@@ -35,7 +35,7 @@ export class FaultyWatch implements WatchGate {
   #holdFaults: ActiveFault[] = [];
   #lagMs = 0;
   /** The number of faults whose hit decision is still waiting for the shared counter in etcd. */
-  #undecided = 0;
+  #pendingDecisions = 0;
   #queue: QueuedEvent[] = [];
   #queuedBytes = 0;
   #timer: Timer | undefined;
@@ -103,7 +103,7 @@ export class FaultyWatch implements WatchGate {
   }
 
   get #isUnaffected(): boolean {
-    return this.#holdFaults.length + this.#lagMs + this.#undecided + this.#queue.length === 0;
+    return this.#holdFaults.length + this.#lagMs + this.#pendingDecisions + this.#queue.length === 0;
   }
 
   #disarm(activeFault: ActiveFault): void {
@@ -118,9 +118,9 @@ export class FaultyWatch implements WatchGate {
     const decision = activeFault.countMatch(this.#options.call, this.#options.getRequest());
     if (decision === true) this.#applyFault(activeFault);
     if (typeof decision === 'boolean') return;
-    this.#undecided += 1;
+    this.#pendingDecisions += 1;
     void decision.then((isHit) => {
-      this.#undecided -= 1;
+      this.#pendingDecisions -= 1;
       if (isHit && !this.#isClosed) this.#applyFault(activeFault);
       this.#flush();
     });
@@ -165,7 +165,7 @@ export class FaultyWatch implements WatchGate {
   /** Sends everything that is due, and sets the timer for the rest. */
   #flush(): void {
     const { clock, timers } = this.#options.world;
-    for (let [next] = this.#queue; next !== undefined && this.#undecided === 0; [next] = this.#queue) {
+    for (let [next] = this.#queue; next !== undefined && this.#pendingDecisions === 0; [next] = this.#queue) {
       this.#timer?.cancel();
       const remainingMs = next.arrivedAtMs + this.#lagMs - clock.monotonicMs();
       if (remainingMs > 0) {

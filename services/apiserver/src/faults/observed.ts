@@ -17,8 +17,8 @@ export function describeRequest(call: ApiCall, info: ResourceInfo): ObservedRequ
     resource: info.resourceName,
     subresource,
     namespace,
-    name: info.name || textOf(bodyMetadata?.name) || selectedName(call),
-    generateName: textOf(bodyMetadata?.generateName),
+    name: info.name || stringOrEmpty(bodyMetadata?.name) || nameFromSelector(call),
+    generateName: stringOrEmpty(bodyMetadata?.generateName),
     resourceVersion: call.query.resourceVersion?.[0] ?? '',
     allowsStale:
       isCollectionRead && tryParse(() => allowsStale(readListOptions(call.query, verb), verb)) === true,
@@ -29,10 +29,10 @@ export function describeRequest(call: ApiCall, info: ResourceInfo): ObservedRequ
 export function describeResponse(call: ApiCall, { code, headers, body }: ApiReply): ObservedResponse {
   const isSuccessfulWrite = code < 300 && call.method !== 'GET' && body instanceof Uint8Array;
   const object = isSuccessfulWrite ? parseObject({ ...call, headers, body }) : undefined;
-  return { code, object: textOf(object?.metadata.name) === '' ? undefined : object };
+  return { code, object: stringOrEmpty(object?.metadata.name) === '' ? undefined : object };
 }
 
-function selectedName({ query }: ApiCall): string {
+function nameFromSelector({ query }: ApiCall): string {
   const fields = tryParse(() => parseFieldSelector(query.fieldSelector?.[0] ?? ''));
   return fields?.find(({ field, equal }) => field === 'metadata.name' && equal)?.value ?? '';
 }
@@ -46,7 +46,7 @@ function hasMetadata(value: unknown): value is KubeObject {
   return isObject(value) && isObject(value.metadata);
 }
 
-function textOf(value: unknown): string {
+function stringOrEmpty(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 

@@ -27,13 +27,13 @@ export class SharedCount {
    * Increments the counter and returns its new value, starting at 1. Undefined if the store does not respond.
    */
   async increment(): Promise<number | undefined> {
-    const written = await this.#write({
+    const txnResponse = await this.#write({
       type: 'put',
       key: bytesOf(this.#key),
       value: bytesOf('{}'),
       prevKv: true,
     });
-    const response = written?.responses[0];
+    const response = txnResponse?.responses[0];
     return response?.type === 'put' ? (response.prevKv?.version ?? 0) + 1 : undefined;
   }
 

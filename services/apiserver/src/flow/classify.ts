@@ -9,7 +9,7 @@ import type { RequestInfo } from '../request/request-info.js';
 import type { UserInfo } from '../request/scope.js';
 
 /** Limit of users whose matching schemas are cached. The cache is cleared when it is full. */
-const usersMax = 2_000;
+const cachedUsersMax = 2_000;
 
 type Rules = Pick<PolicyRulesWithSubjects, 'resourceRules' | 'nonResourceRules'>;
 
@@ -24,13 +24,13 @@ interface Candidate<T> {
  * user and the request. `T` lets the caller attach data, such as the priority level, to each schema.
  */
 export class Classifier<T extends { readonly schema: FlowSchema }> {
-  readonly #sorted: readonly T[];
+  readonly #sortedSchemas: readonly T[];
   readonly #candidatesByUser = new Map<string, readonly Candidate<T>[]>();
 
   constructor(schemas: readonly T[]) {
     const precedenceOf = ({ schema }: T) => schema.spec?.matchingPrecedence ?? 1_000;
     const nameOf = ({ schema }: T) => schema.metadata.name;
-    this.#sorted = [...schemas].sort((a, b) => precedenceOf(a) - precedenceOf(b) || (nameOf(a) < nameOf(b) ? -1 : 1));
+    this.#sortedSchemas = [...schemas].sort((a, b) => precedenceOf(a) - precedenceOf(b) || (nameOf(a) < nameOf(b) ? -1 : 1));
   }
 
   find(user: UserInfo, info: RequestInfo): T | undefined {
@@ -44,13 +44,13 @@ export class Classifier<T extends { readonly schema: FlowSchema }> {
     const key = `${user.name}\n${user.groups.join('\n')}`;
     const cached = this.#candidatesByUser.get(key);
     if (cached !== undefined) return cached;
-    const candidates = this.#sorted.flatMap((candidate) => {
+    const candidates = this.#sortedSchemas.flatMap((candidate) => {
       const rules = (candidate.schema.spec?.rules ?? []).filter(({ subjects }) =>
         subjects.some((subject) => matchesSubject(subject, user)),
       );
       return rules.length === 0 ? [] : [{ schema: candidate, rules }];
     });
-    if (this.#candidatesByUser.size >= usersMax) this.#candidatesByUser.clear();
+    if (this.#candidatesByUser.size >= cachedUsersMax) this.#candidatesByUser.clear();
     this.#candidatesByUser.set(key, candidates);
     return candidates;
   }

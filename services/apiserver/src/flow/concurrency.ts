@@ -16,18 +16,18 @@ export interface LevelLimits {
 /** Divides the server's seats by the levels' shares. */
 export function computeLimits(
   levels: readonly PriorityLevelConfiguration[],
-  seats: number,
+  totalSeats: number,
 ): Map<string, LevelLimits> {
   const sharesOf = ({ spec }: PriorityLevelConfiguration) =>
     (spec?.type === 'Exempt' ? spec.exempt : spec?.limited)?.nominalConcurrencyShares ?? 0;
-  const sum = levels.reduce((total, level) => total + sharesOf(level), 0);
+  const totalShares = levels.reduce((total, level) => total + sharesOf(level), 0);
   return new Map(
     levels.map((level) => {
       const { exempt, limited } = level.spec ?? {};
-      const nominal = sum === 0 ? 0 : Math.ceil((seats * sharesOf(level)) / sum);
+      const nominal = totalShares === 0 ? 0 : Math.ceil((totalSeats * sharesOf(level)) / totalShares);
       const lendableSeats = Math.round((nominal * ((limited ?? exempt)?.lendablePercent ?? 0)) / 100);
       const borrowingPercent = limited?.borrowingLimitPercent;
-      const upper = borrowingPercent === undefined ? seats : nominal + Math.round((nominal * borrowingPercent) / 100);
+      const upper = borrowingPercent === undefined ? totalSeats : nominal + Math.round((nominal * borrowingPercent) / 100);
       return [level.metadata.name, { nominal, lower: nominal - lendableSeats, upper }];
     }),
   );
@@ -44,7 +44,7 @@ export interface Demand extends LevelLimits {
  * Lends the seats that some levels do not need to those that need more. Each level gets the same proportion
  * of its target, within its limits, so that all seats are in use.
  */
-export function rebalanceSeats(demands: ReadonlyMap<string, Demand>, seats: number): Map<string, number> {
+export function rebalanceSeats(demands: ReadonlyMap<string, Demand>, totalSeats: number): Map<string, number> {
   const bounds = [...demands].map(([name, { nominal, lower, upper, peak, smoothed }]) => {
     const minimum = Math.max(lower, Math.min(nominal, peak));
     return { name, least: minimum, upper: Math.max(minimum, upper), target: Math.max(1, minimum, smoothed) };
@@ -52,11 +52,11 @@ export function rebalanceSeats(demands: ReadonlyMap<string, Demand>, seats: numb
   const seatsAt = (proportion: number) =>
     bounds.map(({ least: minimum, upper, target }) => Math.min(upper, Math.max(minimum, proportion * target)));
   const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
-  // Binary search for the largest proportion whose allocations fit into `seats`.
-  let [low, high] = [0, Math.max(1, seats)];
+  // Binary search for the largest proportion whose allocations fit into `totalSeats`.
+  let [low, high] = [0, Math.max(1, totalSeats)];
   for (let step = 0; step < 40; step += 1) {
     const middle = (low + high) / 2;
-    if (sum(seatsAt(middle)) > seats) high = middle;
+    if (sum(seatsAt(middle)) > totalSeats) high = middle;
     else low = middle;
   }
   const allocations = seatsAt(low);

@@ -14,7 +14,7 @@ export function flowSchemaStatusController(
 ): CheckOnChange {
   const { world, storage } = dependencies;
   const updateCondition = async (schema: FlowSchema, levelNames: ReadonlySet<string>) => {
-    const allConditions = withDangling(schema, levelNames, world.clock.nowMs());
+    const allConditions = withDanglingCondition(schema, levelNames, world.clock.nowMs());
     if (deepEqual(allConditions, schema.status?.conditions)) return;
     const conditions = allConditions.filter(({ type }) => type === 'Dangling');
     await applyStatus(
@@ -40,7 +40,7 @@ export function flowSchemaStatusController(
   });
 }
 
-function withDangling(
+function withDanglingCondition(
   { spec, status }: FlowSchema,
   levelNames: ReadonlySet<string>,
   nowMs: number,

@@ -10,7 +10,7 @@ import type { Storage } from '../storage/storage.js';
 import { Classifier, distinguisherOf } from './classify.js';
 import { rebalanceSeats, type Demand, type LevelLimits, computeLimits } from './concurrency.js';
 import { type LevelObserver, PriorityLevel, type Release } from './priority-level.js';
-import { seatsOf } from './seats.js';
+import { estimateSeats } from './seats.js';
 
 /** kube-apiserver's --max-requests-inflight and --max-mutating-requests-inflight together. */
 export const seatsTotal = 600;
@@ -64,9 +64,9 @@ export class FlowControl {
   #classifier = new Classifier<Flow>([]);
   /** Requests that have seats. */
   readonly runningRequests = { readOnly: 0, mutating: 0 };
-  #streams = 0;
-  #stops: (() => void)[] = [];
-  #timer: Timer | undefined;
+  #openStreams = 0;
+  #unsubscribes: (() => void)[] = [];
+  #rebalanceTimer: Timer | undefined;
 
   constructor(world: World, storage: Storage, createObserver: (level: string) => LevelObserver) {
     this.#world = world;
@@ -76,15 +76,15 @@ export class FlowControl {
   }
 
   start(): void {
-    this.#stops = [flowSchemaKind, priorityLevelKind].map((kind) =>
+    this.#unsubscribes = [flowSchemaKind, priorityLevelKind].map((kind) =>
       followCache(this.#world, this.#storage.cache(kind), () => this.#applyConfig()),
     );
-    this.#timer = this.#world.timers.setInterval(() => this.#rebalanceSeats(), borrowEveryMs);
+    this.#rebalanceTimer = this.#world.timers.setInterval(() => this.#rebalanceSeats(), borrowEveryMs);
   }
 
   stop(): void {
-    this.#timer?.cancel();
-    for (const stop of this.#stops) stop();
+    this.#rebalanceTimer?.cancel();
+    for (const stop of this.#unsubscribes) stop();
   }
 
   /** All FlowSchemas in use. */
@@ -101,8 +101,8 @@ export class FlowControl {
   }
 
   /** The number of open streams. */
-  get streams(): number {
-    return this.#streams;
+  get openStreams(): number {
+    return this.#openStreams;
   }
 
   /** Returns undefined only if no schema matches, which `catch-all` prevents. */
@@ -119,14 +119,14 @@ export class FlowControl {
     const { level, schema } = flow;
     const seats = level.isExempt
       ? 1
-      : seatsOf(info, query, {
+      : estimateSeats(info, query, {
           levelSeats: level.seatLimit,
           count: () => this.#objectCount(info),
         });
     const distinguisher = () => distinguisherOf(schema, user, info);
-    const taken = level.acquire({ schema: schema.metadata.name, distinguisher, seats, signal });
+    const acquisition = level.acquire({ schema: schema.metadata.name, distinguisher, seats, signal });
     const track = (release: Release) => this.#trackExecution(flow, info, seats, release);
-    return taken instanceof Promise ? taken.then(track) : track(taken);
+    return acquisition instanceof Promise ? acquisition.then(track) : track(acquisition);
   }
 
   #trackExecution(flow: Flow, info: RequestInfo, seats: number, release: Release): Release {
@@ -148,17 +148,17 @@ export class FlowControl {
 
   /** Counts a stream until the returned function is called. */
   trackStream(): Release {
-    this.#streams += 1;
+    this.#openStreams += 1;
     let isHeld = true;
     return () => {
-      if (isHeld) this.#streams -= 1;
+      if (isHeld) this.#openStreams -= 1;
       isHeld = false;
     };
   }
 
   /** Throws TooManyRequests if there are too many streams. */
   assertStreamCapacity(): void {
-    if (this.#streams >= streamsMax)
+    if (this.#openStreams >= streamsMax)
       throw statusErrors.tooManyRequests('Too many requests, please try again later.', 1);
   }
 
@@ -214,8 +214,8 @@ export class FlowControl {
     const demands = new Map<string, Demand>();
     for (const [name, level] of this.#levels) {
       const { peakDemand } = level;
-      level.smoothed = Math.max(peakDemand, level.smoothed * demandDecay);
-      if (!level.isExempt) demands.set(name, { ...this.limitsOf(name), peak: peakDemand, smoothed: level.smoothed });
+      level.smoothedDemand = Math.max(peakDemand, level.smoothedDemand * demandDecay);
+      if (!level.isExempt) demands.set(name, { ...this.limitsOf(name), peak: peakDemand, smoothed: level.smoothedDemand });
       level.peakDemand = level.demandedSeats;
     }
     for (const [name, limit] of rebalanceSeats(demands, seatsTotal)) {

@@ -12,7 +12,7 @@ const flowLabels = ['priority_level', 'flow_schema'];
 export class FlowMetrics {
   readonly #metrics: Metrics;
   readonly #rejectedRequests;
-  readonly #waits;
+  readonly #waitDurations;
 
   constructor(metrics: Metrics) {
     this.#metrics = metrics;
@@ -21,7 +21,7 @@ export class FlowMetrics {
       'Requests that got 429, by the reason.',
       [...flowLabels, 'reason'],
     );
-    this.#waits = metrics.histogram(
+    this.#waitDurations = metrics.histogram(
       'apiserver_flowcontrol_request_wait_duration_seconds',
       'Time that requests waited for seats.',
       [...flowLabels, 'execute'],
@@ -32,8 +32,8 @@ export class FlowMetrics {
   /** Counts the requests of a priority level. */
   readonly createObserver = (level: string): LevelObserver => ({
     onRejected: (schema, reason) => this.#rejectedRequests.add({ priority_level: level, flow_schema: schema, reason }),
-    waited: (schema, ms, executed) =>
-      this.#waits.observe(
+    onWaited: (schema, ms, executed) =>
+      this.#waitDurations.observe(
         { priority_level: level, flow_schema: schema, execute: String(executed) },
         ms / 1000,
       ),
@@ -52,7 +52,7 @@ export class FlowMetrics {
     );
     const executingRequests = createGauge('current_executing_requests', 'Requests that have seats.', flowLabels);
     const queuedRequests = createGauge('current_inqueue_requests', 'Requests that wait in a queue.', flowLabels);
-    const seats = createGauge('current_executing_seats', 'Seats in use.', flowLabels);
+    const executingSeats = createGauge('current_executing_seats', 'Seats in use.', flowLabels);
     const limitGauges = {
       nominal: createGauge('nominal_limit_seats', "The level's share of all seats.", ['priority_level']),
       lower: createGauge('lower_limit_seats', 'Seats that others cannot borrow.', ['priority_level']),
@@ -60,13 +60,13 @@ export class FlowMetrics {
       current: createGauge('current_limit_seats', 'Seats with those borrowed or lent now.', ['priority_level']),
     };
     this.#metrics.onCollect(() => {
-      for (const metric of [dispatchedRequests, executingRequests, queuedRequests, seats, ...Object.values(limitGauges)]) metric.clear();
+      for (const metric of [dispatchedRequests, executingRequests, queuedRequests, executingSeats, ...Object.values(limitGauges)]) metric.clear();
       for (const { schema, level, counts } of flowControl.flows) {
         const name = schema.metadata.name;
         const labels = { priority_level: level.config.metadata.name, flow_schema: name };
         dispatchedRequests.set(labels, counts.dispatched);
         executingRequests.set(labels, counts.executing);
-        seats.set(labels, counts.seats);
+        executingSeats.set(labels, counts.seats);
         queuedRequests.set(labels, level.waitingBySchema().get(name) ?? 0);
       }
       for (const [name, level] of flowControl.levels) {

@@ -35,13 +35,13 @@ interface Queue {
   waitingRequests: QueuedRequest[];
   executingCount: number;
   /** Seat milliseconds that the queue has used. The queue that has used least is next. */
-  used: number;
+  usedSeatMs: number;
 }
 
 export interface LevelObserver {
   onRejected(schema: string, reason: Rejection): void;
   /** Called for all requests that are not exempt. */
-  waited(schema: string, ms: number, executed: boolean): void;
+  onWaited(schema: string, ms: number, executed: boolean): void;
 }
 
 /**
@@ -56,11 +56,11 @@ export class PriorityLevel {
   /** The most seats that were wanted at a time since the last reset. */
   peakDemand = 0;
   /** The peak demand, decaying slowly after a busy period. */
-  smoothed = 0;
+  smoothedDemand = 0;
   readonly #world: World;
   readonly #observer: LevelObserver;
   readonly #queues = new Map<number, Queue>();
-  /** `used` of the queue that was served last. A queue that was idle starts there. */
+  /** `usedSeatMs` of the queue that was served last. A queue that was idle starts there. */
   #virtualTime = 0;
   #executingSeats = 0;
   #waitingSeats = 0;
@@ -98,10 +98,10 @@ export class PriorityLevel {
   acquire(request: SeatRequest): Release | Promise<Release> {
     const { seats } = request;
     this.peakDemand = Math.max(this.peakDemand, this.demandedSeats + seats);
-    if (this.isExempt) return this.#take(seats, undefined);
+    if (this.isExempt) return this.#occupySeats(seats, undefined);
     if (this.#waitingSeats > 0 || !this.#fits(seats)) return this.#enqueue(request);
-    this.#observer.waited(request.schema, 0, true);
-    return this.#take(seats, undefined);
+    this.#observer.onWaited(request.schema, 0, true);
+    return this.#occupySeats(seats, undefined);
   }
 
   /** A request that needs more seats than there are runs alone. */
@@ -109,12 +109,12 @@ export class PriorityLevel {
     return this.isExempt || this.#executingSeats + seats <= this.seatLimit || this.#executingSeats === 0;
   }
 
-  #take(seats: number, queue: Queue | undefined): Release {
+  #occupySeats(seats: number, queue: Queue | undefined): Release {
     this.#executingSeats += seats;
-    const startedMs = queue === undefined ? 0 : this.#world.clock.monotonicMs();
+    const startedAtMs = queue === undefined ? 0 : this.#world.clock.monotonicMs();
     if (queue !== undefined) {
       queue.executingCount += 1;
-      queue.used += seats * estimatedMs;
+      queue.usedSeatMs += seats * estimatedMs;
     }
     let isHeld = true;
     return () => {
@@ -123,8 +123,8 @@ export class PriorityLevel {
       this.#executingSeats -= seats;
       if (queue !== undefined) {
         queue.executingCount -= 1;
-        const tookMs = Math.max(chargedMsMin, this.#world.clock.monotonicMs() - startedMs);
-        queue.used += seats * (tookMs - estimatedMs);
+        const tookMs = Math.max(chargedMsMin, this.#world.clock.monotonicMs() - startedAtMs);
+        queue.usedSeatMs += seats * (tookMs - estimatedMs);
       }
       if (this.#waitingSeats > 0) this.dispatch();
     };
@@ -137,24 +137,24 @@ export class PriorityLevel {
     const { type, queuing } = this.config.spec?.limited?.limitResponse ?? {};
     if (type !== 'Queue') throw this.#rejectionError(schema, 'concurrency-limit');
     const { queues = 64, handSize = 8, queueLengthLimit = 50 } = queuing ?? {};
-    const queue = this.#shortest(dealHand(schema, distinguisher(), queues, handSize));
+    const queue = this.#shortestQueue(dealHand(schema, distinguisher(), queues, handSize));
     if (queue.waitingRequests.length >= queueLengthLimit) throw this.#rejectionError(schema, 'queue-full');
     const queuedAtMs = this.#world.clock.monotonicMs();
     return new Promise((resolve, reject) => {
-      const settled = (executed: boolean) => {
+      const finishWaiting = (executed: boolean) => {
         timer.cancel();
         signal.removeEventListener('abort', onAbort);
         this.#waitingSeats -= seats;
-        this.#observer.waited(schema, this.#world.clock.monotonicMs() - queuedAtMs, executed);
+        this.#observer.onWaited(schema, this.#world.clock.monotonicMs() - queuedAtMs, executed);
       };
       const start = () => {
-        settled(true);
-        resolve(this.#take(seats, queue));
+        finishWaiting(true);
+        resolve(this.#occupySeats(seats, queue));
       };
       const entry: QueuedRequest = { seats, schema, start };
       const leaveQueue = (reason: Rejection) => {
         queue.waitingRequests = queue.waitingRequests.filter((other) => other !== entry);
-        settled(false);
+        finishWaiting(false);
         reject(this.#rejectionError(schema, reason));
         this.dispatch();
       };
@@ -167,10 +167,10 @@ export class PriorityLevel {
     });
   }
 
-  #shortest(queueIndexes: readonly number[]): Queue {
+  #shortestQueue(queueIndexes: readonly number[]): Queue {
     let shortestQueue: Queue | undefined;
     for (const index of queueIndexes) {
-      const queue = this.#queues.get(index) ?? { waitingRequests: [], executingCount: 0, used: this.#virtualTime };
+      const queue = this.#queues.get(index) ?? { waitingRequests: [], executingCount: 0, usedSeatMs: this.#virtualTime };
       this.#queues.set(index, queue);
       const loadOf = (candidate: Queue) => candidate.waitingRequests.length + candidate.executingCount;
       if (shortestQueue === undefined || loadOf(queue) < loadOf(shortestQueue)) shortestQueue = queue;
@@ -193,13 +193,13 @@ export class PriorityLevel {
       let nextQueue: Queue | undefined;
       for (const [index, queue] of this.#queues) {
         if (queue.waitingRequests.length + queue.executingCount === 0) this.#queues.delete(index);
-        else if (queue.waitingRequests.length > 0 && (nextQueue === undefined || queue.used < nextQueue.used)) nextQueue = queue;
+        else if (queue.waitingRequests.length > 0 && (nextQueue === undefined || queue.usedSeatMs < nextQueue.usedSeatMs)) nextQueue = queue;
       }
       const [nextRequest] = nextQueue?.waitingRequests ?? [];
       if (nextQueue === undefined || nextRequest === undefined || !this.#fits(nextRequest.seats)) return;
       nextQueue.waitingRequests.shift();
-      nextQueue.used = Math.max(nextQueue.used, this.#virtualTime);
-      this.#virtualTime = nextQueue.used;
+      nextQueue.usedSeatMs = Math.max(nextQueue.usedSeatMs, this.#virtualTime);
+      this.#virtualTime = nextQueue.usedSeatMs;
       nextRequest.start();
     }
   }

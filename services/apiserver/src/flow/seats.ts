@@ -12,7 +12,7 @@ const shareMax = 0.15;
  * Estimates a request's cost in seats, the concurrency unit of API Priority and Fairness. Lists take more
  * than one, depending on how many objects are read for them. `count` returns the number of stored objects.
  */
-export function seatsOf(
+export function estimateSeats(
   info: RequestInfo,
   query: Query,
   { levelSeats, count }: { readonly levelSeats: number; readonly count: () => number },
@@ -20,11 +20,11 @@ export function seatsOf(
   if (!info.resource || info.verb !== 'list') return 1;
   const readParameter = (name: string) => query[name]?.[0] ?? '';
   if (/(^|,)metadata\.name=/.test(readParameter('fieldSelector'))) return 1;
-  const stored = count();
-  const limit = Number(readParameter('limit')) || stored;
-  const isPage = readParameter('continue') !== '' || (limit < stored && readParameter('resourceVersion') !== '0');
+  const objectCount = count();
+  const limit = Number(readParameter('limit')) || objectCount;
+  const isPage = readParameter('continue') !== '' || (limit < objectCount && readParameter('resourceVersion') !== '0');
   const hasSelector = readParameter('labelSelector') !== '' || readParameter('fieldSelector') !== '';
-  const objectsRead = !isPage ? stored : hasSelector ? stored + limit : 2 * limit;
+  const objectsRead = !isPage ? objectCount : hasSelector ? objectCount + limit : 2 * limit;
   const seatsMax = Math.max(1, Math.floor(levelSeats * shareMax));
   return Math.min(seatsMax, Math.max(1, Math.ceil(objectsRead / objectsPerSeat)));
 }

@@ -18,7 +18,7 @@ export function dealHand(
     let queueIndex = Number(hash % BigInt(remainingQueues));
     hash /= BigInt(remainingQueues);
     // Skips the queues that have already been picked.
-    for (const taken of [...hand].sort((a, b) => a - b)) if (queueIndex >= taken) queueIndex += 1;
+    for (const pickedIndex of [...hand].sort((a, b) => a - b)) if (queueIndex >= pickedIndex) queueIndex += 1;
     hand.push(queueIndex);
   }
   return hand;

@@ -22,7 +22,7 @@ export interface KubeletLink {
   /** Reads one of the kubelet's HTTP endpoints, such as /metrics. `path` may have a query. */
   httpGet(path: string): Promise<KubeletResponse>;
   /** Returns the usage of the node and its pods, in the format of stats/snapshot.ts in services/kubelet. */
-  usage(deadlineMs: number): Promise<unknown>;
+  fetchUsage(deadlineMs: number): Promise<unknown>;
   /** Ends all streams. */
   close(): void;
 }

@@ -8,7 +8,7 @@ import {
 } from './contract.js';
 import { KubeletHttps } from './https.adapter.js';
 import { openCommandStream, openPortStream } from './spdy-streams.adapter.js';
-import { usageOfSummary } from './summary.js';
+import { summaryToUsageReport } from './summary.js';
 
 /** Responses from endpoints such as /metrics/cadvisor have a few MiB on a full node. */
 const responseBytesMax = 32 * 2 ** 20;
@@ -35,11 +35,11 @@ export function httpsLink(options: LinkOptions): KubeletLink {
     forwardPort: (pod, port) =>
       openPortStream(kubelet.upgrade(pathOf('portForward', pod, pod.uid), 'portforward.k8s.io'), port),
     httpGet: (path) => kubelet.read(path, { bytesMax: responseBytesMax, deadlineMs: responseDeadlineMs }),
-    usage: async (deadlineMs) => {
+    fetchUsage: async (deadlineMs) => {
       const path = '/stats/summary?only_cpu_and_memory=true';
       const { code, body } = await kubelet.read(path, { bytesMax: responseBytesMax, deadlineMs });
       if (code !== 200) throw new WireError('unavailable', `the kubelet answered with status ${code}`);
-      return usageOfSummary(options.nodeName, new TextDecoder().decode(body));
+      return summaryToUsageReport(options.nodeName, new TextDecoder().decode(body));
     },
     close: () => kubelet.close(),
   };

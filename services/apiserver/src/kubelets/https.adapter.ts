@@ -18,7 +18,7 @@ interface Exchange {
   readonly response: IncomingMessage;
   readonly socket: TLSSocket;
   /** The bytes after the head of the response, if the kubelet has upgraded the connection. */
-  readonly upgraded?: Buffer;
+  readonly upgradeHead?: Buffer;
   /** Cancels the deadline, so that the connection can stay open. */
   cancelDeadline(): void;
 }
@@ -63,28 +63,28 @@ export class KubeletHttps {
   /** Returns a connection for SPDY. */
   async upgrade(path: string, protocol: string): Promise<ByteTransport> {
     const headers = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': protocol };
-    const sent = { method: 'POST', path, headers };
-    const { response, socket, upgraded, cancelDeadline } = await this.#send(sent, responseDeadlineMs);
-    if (upgraded === undefined) throw await this.#responseError(response);
+    const requestOptions = { method: 'POST', path, headers };
+    const { response, socket, upgradeHead, cancelDeadline } = await this.#send(requestOptions, responseDeadlineMs);
+    if (upgradeHead === undefined) throw await this.#responseError(response);
     cancelDeadline();
-    return socketTransport(this.#options.context.world, socket, upgraded);
+    return socketTransport(this.#options.context.world, socket, upgradeHead);
   }
 
   async #send(
-    sent: { readonly method: string; readonly path: string; readonly headers?: Record<string, string> },
+    requestOptions: { readonly method: string; readonly path: string; readonly headers?: Record<string, string> },
     deadlineMs: number,
   ): Promise<Exchange> {
     try {
       const { socket, cancelDeadline } = await this.#connect(deadlineMs);
       return await new Promise<Exchange>((resolve, reject) => {
-        request({ ...sent, ...this.#options.address, createConnection: () => socket })
+        request({ ...requestOptions, ...this.#options.address, createConnection: () => socket })
           .on('error', reject)
           .on('response', (response) => resolve({ response, socket, cancelDeadline }))
-          .on('upgrade', (response, _socket, upgraded) => resolve({ response, socket, upgraded, cancelDeadline }))
+          .on('upgrade', (response, _socket, upgradeHead) => resolve({ response, socket, upgradeHead, cancelDeadline }))
           .end();
       });
     } catch (error) {
-      throw this.#unavailable(error);
+      throw this.#unavailableError(error);
     }
   }
 
@@ -133,7 +133,7 @@ export class KubeletHttps {
     try {
       yield* response;
     } catch (error) {
-      throw this.#unavailable(error);
+      throw this.#unavailableError(error);
     }
   }
 
@@ -142,7 +142,7 @@ export class KubeletHttps {
     let totalBytes = 0;
     for await (const part of this.#readChunks(response)) {
       totalBytes += part.length;
-      if (totalBytes > bytesMax) throw this.#unavailable(`an answer of more than ${bytesMax} bytes`);
+      if (totalBytes > bytesMax) throw this.#unavailableError(`an answer of more than ${bytesMax} bytes`);
       parts.push(part);
     }
     return Buffer.concat(parts);
@@ -157,7 +157,7 @@ export class KubeletHttps {
     return new WireError('internal', `status ${statusCode}: ${text}${remedy}`);
   }
 
-  #unavailable(error: unknown): WireError {
+  #unavailableError(error: unknown): WireError {
     const { host, port } = this.#options.address;
     const why = messageOf(error);
     return new WireError('unavailable', `https://${host}:${port}: ${why}`);

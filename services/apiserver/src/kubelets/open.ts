@@ -1,7 +1,7 @@
 import { hasForeignKubelet, type Node, type Pod, statusErrors } from '@kubelab/api';
 import type { Address } from '@kubelab/world';
 import type { KubeletLink, LinkOptions, KubeletPodRef } from './contract.js';
-import { wireLink } from './wire-link.js';
+import { openWireLink } from './wire-link.js';
 
 /**
  * Returns a link to the node's kubelet, over the wire protocol for a kubelab kubelet, or over HTTPS for an
@@ -12,7 +12,7 @@ export async function openKubelet(
   dependencies: Omit<LinkOptions, 'nodeName' | 'address'>,
 ): Promise<KubeletLink> {
   const options = { nodeName: node.metadata.name, address: requireKubeletAddress(node), ...dependencies };
-  if (!hasForeignKubelet(node)) return wireLink(options);
+  if (!hasForeignKubelet(node)) return openWireLink(options);
   const { httpsLink } = await import('./https-link.js');
   return httpsLink(options);
 }

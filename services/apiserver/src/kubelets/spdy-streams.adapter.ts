@@ -94,7 +94,7 @@ class SessionStream implements WireStream {
   readonly #abort = new AbortController();
   readonly #session: Promise<Session>;
   readonly #incomingMessages = this.#receive();
-  #sent: Promise<void> = Promise.resolve();
+  #lastSend: Promise<void> = Promise.resolve();
   queuedBytes = 0;
 
   constructor(transport: Promise<ByteTransport>, open: (connection: SpdyClient) => Promise<Session>) {
@@ -122,8 +122,8 @@ class SessionStream implements WireStream {
     return true;
   }
 
-  writable(): Promise<void> {
-    return this.#sent;
+  waitUntilWritable(): Promise<void> {
+    return this.#lastSend;
   }
 
   end(): void {
@@ -136,7 +136,7 @@ class SessionStream implements WireStream {
 
   #enqueue(bytes: number, step: (session: Session) => Promise<void>): void {
     this.queuedBytes += bytes;
-    this.#sent = this.#sent
+    this.#lastSend = this.#lastSend
       .then(async () => step(await this.#session))
       .catch((error: unknown) => this.fail(asWireError(error)))
       .finally(() => {

@@ -8,7 +8,7 @@ const windowMs = 10_000;
  * Translates the Summary API of Kubernetes' kubelet (k8s.io/kubelet, stats/v1alpha1) to the usage report
  * format of kubelab's kubelet. The report uses `nodeName`, and ignores the node name in the summary.
  */
-export function usageOfSummary(nodeName: string, summaryJson: string): object {
+export function summaryToUsageReport(nodeName: string, summaryJson: string): object {
   const { node, pods } = asObject(parseSummary(summaryJson));
   const timeMs = Date.parse(String(asObject(asObject(node).cpu).time));
   if (Number.isNaN(timeMs)) throw new WireError('unavailable', 'the kubelet has not measured its node yet');

@@ -6,7 +6,7 @@ import { type KubeletLink, type LinkOptions, responseDeadlineMs } from './contra
  * Connects the apiserver to a kubelab kubelet over the internal wire protocol. https-link.ts does the same
  * for upstream kubelets.
  */
-export function wireLink({ context, tls, nodeName, address, call }: LinkOptions): KubeletLink {
+export function openWireLink({ context, tls, nodeName, address, call }: LinkOptions): KubeletLink {
   const client = dialWire(context, { addresses: [address], tls, to: nodeName });
   const callOptions = call === undefined ? {} : { signal: call.signal, trace: call.trace };
   const openStream = (method: string, head: object, deadlineMs = Number.POSITIVE_INFINITY) =>
@@ -29,7 +29,7 @@ export function wireLink({ context, tls, nodeName, address, call }: LinkOptions)
       const field = (name: string): unknown => propertiesOf(head)[name];
       return { code: Number(field('code')), contentType: String(field('contentType')), body: payload };
     },
-    usage: async (deadlineMs) =>
+    fetchUsage: async (deadlineMs) =>
       (await client.request('kubelet.stats', { head: {}, payload: noBytes }, { deadlineMs })).head,
     close: () => void client.close(),
   };

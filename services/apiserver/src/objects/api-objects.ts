@@ -20,7 +20,7 @@ import { simulateStorage, isReadAsStored } from '../storage/stored-form.js';
 import type { Aspect } from './aspects.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
 import { dedupeOwnerReferences } from './identity.js';
-import { withVersions } from './owned-versions.js';
+import { withConversions } from './owned-versions.js';
 import { decodePatched, type Patch, applyPlainPatch } from './patches.js';
 import {
   checkVersionRequired,
@@ -32,7 +32,7 @@ import {
   checkNoResourceVersion,
   type ObjectRef,
 } from './preconditions.js';
-import { type Change, creationAttributes, ObjectPreparer, type Tracking } from './preparation.js';
+import { type Change, creationAttributes, ObjectPreparer, type FieldTracking } from './preparation.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';
 
@@ -82,7 +82,7 @@ export class ApiObjects {
     kind: KindInfo,
     namespace: string,
     sent: KubeObject,
-    options: Tracking = {},
+    options: FieldTracking = {},
   ): Promise<KubeObject> {
     const { resourceVersion = '' } = sent.metadata;
     const isNameGenerated = sent.metadata.name === '' && (sent.metadata.generateName ?? '') !== '';
@@ -94,15 +94,15 @@ export class ApiObjects {
         return await this.#storeNew(scope, kind, object);
       } catch (error) {
         if (!(error instanceof RacedError)) throw error;
-        const taken = await this.storage.get(kind, namespace, object.metadata.name);
+        const existingObject = await this.storage.get(kind, namespace, object.metadata.name);
         // The name is free, so the conflict concerned a reservation, such as an address.
         // The next attempt makes a new reservation.
-        if (taken === undefined && attempt < conflictAttemptsMax) {
+        if (existingObject === undefined && attempt < conflictAttemptsMax) {
           await backOff(scope, attempt);
           continue;
         }
-        if (taken === undefined) throw statusErrors.tooManyRequests(contentionMessage, 1);
-        if (!isNameGenerated || attempt >= generateNameTries) throw alreadyExistsError(kind, object, taken);
+        if (existingObject === undefined) throw statusErrors.tooManyRequests(contentionMessage, 1);
+        if (!isNameGenerated || attempt >= generateNameTries) throw alreadyExistsError(kind, object, existingObject);
       }
     }
   }
@@ -112,9 +112,9 @@ export class ApiObjects {
     return this.#admission.withReservations(creationAttributes(scope, kind, object), async (reservations) => {
       if (scope.dryRun) {
         const { namespace = '', name } = object.metadata;
-        const taken = await this.storage.get(kind, namespace, name);
-        if (taken === undefined) return simulateStorage(kind, object);
-        throw alreadyExistsError(kind, object, taken);
+        const existingObject = await this.storage.get(kind, namespace, name);
+        if (existingObject === undefined) return simulateStorage(kind, object);
+        throw alreadyExistsError(kind, object, existingObject);
       }
       const allCompanions = mergeCompanions(companions ?? noCompanions, reservations);
       return writeWithSizeFallback(scope, object, (toStore) =>
@@ -167,7 +167,7 @@ export class ApiObjects {
     const object = await this.#readModifyWrite(scope, ref, aspect, (old) => {
       const patchedJson = applyPlainPatch(ref.kind, old, patch);
       const { object: newObject, unknownFields } = decodePatched(ref.kind, patchedJson, patch, scope.world);
-      patch.unknownFields(unknownFields, patchedJson);
+      patch.onUnknownFields(unknownFields, patchedJson);
       checkNameMatchesUrl(ref, newObject);
       checkVersionRequired(ref, newObject);
       checkPreconditions(ref, old, { resourceVersion: newObject.metadata.resourceVersion });
@@ -205,7 +205,7 @@ export class ApiObjects {
       const appliedObject = { ...patch.intent, ...applyIntent(context, undefined, intent) };
       if (!scope.dryRun) delete appliedObject.metadata.resourceVersion;
       return {
-        object: await this.create(scope, kind, ref.namespace, appliedObject, { tracked: true }),
+        object: await this.create(scope, kind, ref.namespace, appliedObject, { keepsManagedFields: true }),
         created: true,
       };
     }
@@ -218,9 +218,9 @@ export class ApiObjects {
         checkPreconditions(ref, old, { resourceVersion: expectedVersion });
         // Clones the intent for each attempt: the result shares parts with it, and admission changes those.
         const copy = deepClone(intent);
-        return withVersions(kind, (convert) => applyIntent({ ...context, convert }, old, copy));
+        return withConversions(kind, (convert) => applyIntent({ ...context, convert }, old, copy));
       },
-      { tracked: true },
+      { keepsManagedFields: true },
     );
     return { object, created: false };
   }
@@ -236,7 +236,7 @@ export class ApiObjects {
     ref: ObjectRef,
     aspect: Aspect,
     change: Change,
-    options: Tracking = {},
+    options: FieldTracking = {},
   ): Promise<KubeObject> {
     const { kind } = ref;
     let cachedObject = scope.dryRun ? undefined : this.storage.cachedCopy(kind, ref.namespace, ref.name);
@@ -313,10 +313,10 @@ export class ApiObjects {
       if (isAlreadyTerminating(old, options)) return { object: old, isRemoved: false };
       const operation = 'DELETE';
       await this.#admission.validate({ scope, operation, kind, subresource: '', object: old, old, options });
-      const { next: newObject, stays } = planDeletion(scope, strategy, old, options);
-      if (scope.dryRun || (stays && deepEqual(newObject, old))) return { object: newObject, isRemoved: !stays };
+      const { next: newObject, staysStored } = planDeletion(scope, strategy, old, options);
+      if (scope.dryRun || (staysStored && deepEqual(newObject, old))) return { object: newObject, isRemoved: !staysStored };
       try {
-        if (stays) return { object: await this.storage.replace(kind, old, newObject, { scope }), isRemoved: false };
+        if (staysStored) return { object: await this.storage.replace(kind, old, newObject, { scope }), isRemoved: false };
         const companions = (await strategy.companions?.(old, undefined)) ?? noCompanions;
         const revision = await this.storage.remove(kind, old, { scope, companions });
         const finalState = strategy.decideDelete === undefined ? old : newObject;
@@ -374,7 +374,7 @@ export class ApiObjects {
     ref: ObjectRef,
     subresource: string,
     change: (object: KubeObject) => void | Promise<void>,
-    tracking: Tracking = {},
+    tracking: FieldTracking = {},
   ): Promise<KubeObject> {
     const aspect: Aspect = { subresource, merge: (_kind, _old, sent) => sent, byServer: true };
     const applyChange = async (old: KubeObject) => {

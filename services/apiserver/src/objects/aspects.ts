@@ -6,7 +6,7 @@ export interface Aspect {
   /** Empty for the object itself. */
   readonly subresource: string;
   /** Takes the writable fields from the request's object, and all other fields from the stored object. */
-  readonly merge: (kind: KindInfo, old: KubeObject, sent: KubeObject) => KubeObject;
+  readonly merge: (kind: KindInfo, old: KubeObject, sentObject: KubeObject) => KubeObject;
   /**
    * Reduces a server-side apply patch to the fields that this endpoint writes. The other fields get no field
    * manager and cause no conflicts.
@@ -28,9 +28,9 @@ export function withoutIgnoredFields(kind: KindInfo, object: KubeObject): KubeOb
 export const mainAspect: Aspect = {
   subresource: '',
   filterApply: withoutIgnoredFields,
-  merge: (kind, old, sent) => {
-    if (!kind.hasStatus) return sent;
-    const { status: _status, ...rest } = sent;
+  merge: (kind, old, sentObject) => {
+    if (!kind.hasStatus) return sentObject;
+    const { status: _status, ...rest } = sentObject;
     return old.status === undefined ? rest : { ...rest, status: old.status };
   },
 };
@@ -53,14 +53,14 @@ export const statusAspect: Aspect = {
   subresource: 'status',
   filterApply: (_kind, { apiVersion, kind, metadata, status }) =>
     status === undefined ? { apiVersion, kind, metadata } : { apiVersion, kind, metadata, status },
-  merge: (kind, old, sent) => {
-    const { managedFields } = sent.metadata;
+  merge: (kind, old, sentObject) => {
+    const { managedFields } = sentObject.metadata;
     const isStatusOnly = kind.custom !== undefined || statusOnlyKinds.has(kind.kind);
-    const metadata = isStatusOnly ? { ...old.metadata, managedFields } : { ...sent.metadata };
+    const metadata = isStatusOnly ? { ...old.metadata, managedFields } : { ...sentObject.metadata };
     if (kind === deploymentKind) metadata.labels = old.metadata.labels;
     // Kubelets must not change the owners of their pods.
     if (kind.kind === 'Pod') metadata.ownerReferences = old.metadata.ownerReferences;
     const { status: _status, ...rest } = old;
-    return { ...rest, ...(sent.status === undefined ? {} : { status: sent.status }), metadata };
+    return { ...rest, ...(sentObject.status === undefined ? {} : { status: sentObject.status }), metadata };
   },
 };

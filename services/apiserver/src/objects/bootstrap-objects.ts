@@ -120,7 +120,7 @@ function limitedLevel(name: string, shares: number, lendablePercent: number, que
   return priorityLevel(name, { type: 'Limited', limited: settings });
 }
 
-const user = (name: string) => ({ kind: 'User', user: { name } });
+const userSubject = (name: string) => ({ kind: 'User', user: { name } });
 const groupSubject = (name: string) => ({ kind: 'Group', group: { name } });
 const systemAccounts = { kind: 'ServiceAccount', serviceAccount: { namespace: 'kube-system', name: '*' } };
 const allUsers = [groupSubject('system:unauthenticated'), groupSubject('system:authenticated')];
@@ -191,8 +191,8 @@ function flowSchema({
 }
 
 const manyQueues: QueueSettings = { queues: 128, handSize: 6 };
-const controllerManager = user('system:kube-controller-manager');
-const scheduler = user('system:kube-scheduler');
+const controllerManager = userSubject('system:kube-controller-manager');
+const scheduler = userSubject('system:kube-scheduler');
 const healthRules = { nonResourceRules: [{ verbs: ['get'], nonResourceURLs: ['/healthz', '/readyz', '/livez'] }] };
 
 /** Kubernetes' mandatory and suggested objects of API priority and fairness, and one for hollow nodes. */

@@ -311,9 +311,9 @@ export class Bootstrap {
     const { apiObjects, world } = this.#dependencies;
     const cutoffMs = world.clock.nowMs() - eventTtlMs;
     for (const stored of apiObjects.storage.cache(eventKind).all()) {
-      const seenMs = this.#eventSeenAtMs.get(stored) ?? lastSeenAtMs(stored.peek() as Event);
-      this.#eventSeenAtMs.set(stored, seenMs);
-      if (seenMs >= cutoffMs) continue;
+      const seenAtMs = this.#eventSeenAtMs.get(stored) ?? lastSeenAtMs(stored.peek() as Event);
+      this.#eventSeenAtMs.set(stored, seenAtMs);
+      if (seenAtMs >= cutoffMs) continue;
       const { namespace = '', name } = stored.peek().metadata;
       await this.#systemObjects.delete({ kind: eventKind, namespace, name });
     }

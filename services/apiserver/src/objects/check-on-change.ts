@@ -6,7 +6,7 @@ import { followCache } from '../storage/follow-cache.js';
 import type { Storage } from '../storage/storage.js';
 
 /** The delay before a check. Objects that belong together are often created together, in any order. */
-const settleMs = 200;
+const debounceMs = 200;
 /** The only key of the queue: each change leads to a check of all objects. */
 const queueKey = 'all';
 
@@ -41,7 +41,7 @@ export class CheckOnChange {
   readonly #dependencies: CheckDependencies;
   readonly #check: Check;
   readonly #queue: WorkQueue;
-  #stops: (() => void)[] = [];
+  #unsubscribes: (() => void)[] = [];
 
   constructor(dependencies: CheckDependencies, check: Check) {
     this.#dependencies = dependencies;
@@ -53,8 +53,8 @@ export class CheckOnChange {
     const { world, storage, log } = this.#dependencies;
     const { kinds, name, run } = this.#check;
     const caches = kinds.map((kind) => storage.cache(kind));
-    this.#stops = caches.map((cache) =>
-      followCache(world, cache, () => this.#queue.addAfter(queueKey, settleMs)),
+    this.#unsubscribes = caches.map((cache) =>
+      followCache(world, cache, () => this.#queue.addAfter(queueKey, debounceMs)),
     );
     const work = async () => {
       // Skipping is safe: a cache that is still loading queues another check when it finishes.
@@ -66,6 +66,6 @@ export class CheckOnChange {
 
   stop(): void {
     this.#queue.stop();
-    for (const stop of this.#stops) stop();
+    for (const stop of this.#unsubscribes) stop();
   }
 }

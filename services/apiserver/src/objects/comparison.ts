@@ -14,7 +14,7 @@ import { traceAnnotation } from './trace-annotation.js';
  * Replaces unchanged parts of `next` with those of `old`, so that later comparisons can skip them by
  * identity.
  */
-export function shareEqual(next: KubeObject, old: KubeObject): void {
+export function reuseUnchangedFields(next: KubeObject, old: KubeObject): void {
   for (const [name, value] of Object.entries(next))
     if (name !== 'metadata' && isObject(value) && deepEqual(value, old[name]))
       Reflect.set(next, name, old[name]);

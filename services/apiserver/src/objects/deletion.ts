@@ -29,7 +29,7 @@ export function planDeletion(
   strategy: Strategy,
   old: KubeObject,
   options: DeleteOptions,
-): { readonly next: KubeObject; readonly stays: boolean } {
+): { readonly next: KubeObject; readonly staysStored: boolean } {
   const { graceSeconds = 0, isRemovalBlocked = false } = strategy.decideDelete?.(old, options.gracePeriodSeconds) ?? {};
   const next = withDeletionTime(scope, old, graceSeconds);
   const { metadata } = next;
@@ -43,7 +43,7 @@ export function planDeletion(
   if (finalizers.length > 0) metadata.finalizers = finalizers;
   else delete metadata.finalizers;
   if (old.metadata.deletionTimestamp === undefined) strategy.markDeleted?.(next);
-  return { next, stays: isRemovalBlocked || (metadata.deletionGracePeriodSeconds ?? 0) > 0 || finalizers.length > 0 };
+  return { next, staysStored: isRemovalBlocked || (metadata.deletionGracePeriodSeconds ?? 0) > 0 || finalizers.length > 0 };
 }
 
 /** The request's propagation policy overrides the object's finalizers, and those override the default. */

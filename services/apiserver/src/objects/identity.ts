@@ -29,7 +29,7 @@ export function identityErrors({ metadata }: KubeObject, { metadata: old }: Kube
 export function dedupeOwnerReferences(
   scope: Pick<RequestScope, 'warn'>,
   { metadata }: KubeObject,
-  when = '',
+  messageSuffix = '',
 ): void {
   const { ownerReferences: owners = [] } = metadata;
   if (owners.length < 2) return;
@@ -38,7 +38,7 @@ export function dedupeOwnerReferences(
   metadata.ownerReferences = [...uniqueOwners];
   const duplicateUids = owners.filter((owner) => !uniqueOwners.has(owner)).map(({ uid }) => uid);
   scope.warn(
-    `.metadata.ownerReferences contains duplicate entries${when}; API server dedups owner references in 1.20+, ` +
+    `.metadata.ownerReferences contains duplicate entries${messageSuffix}; API server dedups owner references in 1.20+, ` +
       `and may reject such requests as early as 1.24; please fix your requests; duplicate UID(s) observed: ${duplicateUids.join(', ')}`,
   );
 }

@@ -10,12 +10,12 @@ import {
 /** Thrown by `work` when it needs objects in a version that the conversion webhook has not produced yet. */
 class ConversionNeeded extends Error {
   readonly objects: readonly KubeObject[];
-  readonly to: KindInfo;
+  readonly targetKind: KindInfo;
 
-  constructor(objects: readonly KubeObject[], to: KindInfo) {
-    super(`${to.kind} is needed as ${groupVersionOf(to)}`);
+  constructor(objects: readonly KubeObject[], targetKind: KindInfo) {
+    super(`${targetKind.kind} is needed as ${groupVersionOf(targetKind)}`);
     this.objects = objects;
-    this.to = to;
+    this.targetKind = targetKind;
   }
 }
 
@@ -24,35 +24,35 @@ class ConversionNeeded extends Error {
  * different API versions, `work` needs the object converted to each of those versions. `work` is restarted
  * after each response of the conversion webhook, so it can remain a pure function.
  */
-export async function withVersions<T>(kind: KindInfo, work: (convert: ConvertVersion) => T): Promise<T> {
+export async function withConversions<T>(kind: KindInfo, work: (convert: ConvertVersion) => T): Promise<T> {
   const conversions = new Map<string, readonly KubeObject[]>();
-  const keyOf = (objects: readonly KubeObject[], to: KindInfo) => jsonText([to.version, objects]);
+  const keyOf = (objects: readonly KubeObject[], targetKind: KindInfo) => jsonText([targetKind.version, objects]);
   for (;;) {
     try {
-      return work((originals, to) => {
+      return work((originals, targetKind) => {
         const objects = originals.map(withoutManagedFields);
-        const convertedObjects = conversions.get(keyOf(objects, to));
-        if (convertedObjects === undefined) throw new ConversionNeeded(objects, to);
+        const convertedObjects = conversions.get(keyOf(objects, targetKind));
+        if (convertedObjects === undefined) throw new ConversionNeeded(objects, targetKind);
         return convertedObjects;
       });
     } catch (error) {
       if (!(error instanceof ConversionNeeded) || kind.custom?.convert === undefined) throw error;
-      const { objects, to } = error;
-      conversions.set(keyOf(objects, to), await kind.custom.convert(objects, groupVersionOf(to)));
+      const { objects, targetKind } = error;
+      conversions.set(keyOf(objects, targetKind), await kind.custom.convert(objects, groupVersionOf(targetKind)));
     }
   }
 }
 
 /**
- * Like withVersions, but tolerates a failing conversion webhook, because, as in Kubernetes, only server-side
+ * Like withConversions, but tolerates a failing conversion webhook, because, as in Kubernetes, only server-side
  * apply needs accurate managedFields. After a failure, `work` runs on the unconverted objects.
  */
-export async function withVersionsIfPossible<T>(
+export async function withOptionalConversions<T>(
   kind: KindInfo,
   work: (convert: ConvertVersion) => T,
 ): Promise<T> {
   try {
-    return await withVersions(kind, work);
+    return await withConversions(kind, work);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     return work((objects) => objects);

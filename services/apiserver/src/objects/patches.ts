@@ -17,9 +17,9 @@ export type Patch =
       readonly type: 'json' | 'merge' | 'strategic';
       readonly patch: unknown;
       /** Called with fields that the schema does not contain. It may throw to reject the patch. */
-      unknownFields(fields: readonly string[], patchedObject: unknown): void;
+      onUnknownFields(fields: readonly string[], patchedObject: unknown): void;
       /** Returns the error for a patched object with fields of wrong types. */
-      undecodable(error: ApiError, patchedObject: unknown): ApiError;
+      decodeError(error: ApiError, patchedObject: unknown): ApiError;
     }
   | {
       readonly type: 'apply';
@@ -51,7 +51,7 @@ export function decodePatched(kind: KindInfo, patchedObject: unknown, patch: Pla
     return decodeObject(kind, patchedObject, cluster);
   } catch (error) {
     throw error instanceof ApiError && error.reason !== 'Invalid' && isObject(patchedObject)
-      ? patch.undecodable(error, patchedObject)
+      ? patch.decodeError(error, patchedObject)
       : error;
   }
 }

@@ -14,11 +14,11 @@ import { type CheckDependencies, CheckOnChange } from './check-on-change.js';
 export function policyStatusController(
   dependencies: CheckDependencies,
   apiObjects: ApiObjects,
-  served: Pick<AdmissionOptions, 'customKind' | 'groupVersions'>,
+  kindLookup: Pick<AdmissionOptions, 'customKind' | 'groupVersions'>,
 ): CheckOnChange {
   const typeCheckPolicy = (policy: ValidatingAdmissionPolicy) => {
     const { name, generation: observedGeneration = 1 } = policy.metadata;
-    const expressionWarnings = typeWarnings(policy, served);
+    const expressionWarnings = typeWarnings(policy, kindLookup);
     // Sending an empty list also removes the warnings that another manager owns.
     const hadWarnings = policy.status?.typeChecking?.expressionWarnings !== undefined;
     const typeChecking = expressionWarnings.length === 0 && !hadWarnings ? {} : { expressionWarnings };

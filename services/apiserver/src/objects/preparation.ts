@@ -15,7 +15,7 @@ import type { Admission } from '../admission/admission.js';
 import type { Attributes } from '../admission/contract.js';
 import type { RequestScope } from '../request/scope.js';
 import type { Aspect } from './aspects.js';
-import { hasSignificantEmptyField, isNewGeneration, isUnchanged, shareEqual } from './comparison.js';
+import { hasSignificantEmptyField, isNewGeneration, isUnchanged, reuseUnchangedFields } from './comparison.js';
 import { finalizerErrors } from './deletion.js';
 import {
   assignIdentity,
@@ -24,7 +24,7 @@ import {
   identityErrors,
   restoreIdentity,
 } from './identity.js';
-import { withVersionsIfPossible } from './owned-versions.js';
+import { withOptionalConversions } from './owned-versions.js';
 import type { ObjectRef } from './preconditions.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';
@@ -33,9 +33,9 @@ import { trackCreate } from './track-create.js';
 /** Returns the object that replaces `old`. It must not change `old`, nor share parts that may change. */
 export type Change = (old: KubeObject) => KubeObject | Promise<KubeObject>;
 
-export interface Tracking {
+export interface FieldTracking {
   /** Leaves managedFields as they are, for example because an apply has already updated them. */
-  readonly tracked?: boolean;
+  readonly keepsManagedFields?: boolean;
 }
 
 /**
@@ -56,16 +56,16 @@ export class ObjectPreparer {
     scope: RequestScope,
     { kind, namespace }: Omit<ObjectRef, 'name'>,
     object: KubeObject,
-    { tracked }: Tracking,
+    { keepsManagedFields }: FieldTracking,
   ): Promise<KubeObject> {
     clearIdentity(kind, namespace, object);
     dedupeOwnerReferences(scope, object);
     const dropsStatus = kind.hasStatus && this.#strategyOf(kind).keepsStatus !== true;
     if (dropsStatus && kind.custom === undefined) delete object.status;
-    applyDefaults(kind, object, { keepsNulls: tracked });
+    applyDefaults(kind, object, { keepsNulls: keepsManagedFields });
     normalizeObject(kind, object);
     this.#strategyOf(kind).defaultCreate?.(object);
-    if (tracked !== true) trackCreate(scope, kind, object);
+    if (keepsManagedFields !== true) trackCreate(scope, kind, object);
     const attributes = creationAttributes(scope, kind, object);
     const initialStatus = kind.custom === undefined ? object.status : undefined;
     await this.#admit(attributes);
@@ -76,13 +76,13 @@ export class ObjectPreparer {
     for (const text of applyLateRules(kind, object, undefined, scope.world)) scope.warn(text);
     this.#strategyOf(kind).prepareCreate?.(object, scope.user);
     normalizeObject(kind, object);
-    throwInvalid(kind, object, await this.#validationErrors(attributes));
-    this.#warn(attributes);
+    throwIfInvalid(kind, object, await this.#validationErrors(attributes));
+    this.#addWarnings(attributes);
     await this.#admission.validate(attributes);
     return annotateTrace(scope, object);
   }
 
-  #warn({ scope, kind, object, old, subresource }: Attributes): void {
+  #addWarnings({ scope, kind, object, old, subresource }: Attributes): void {
     for (const text of warningsFor(kind, object, old, subresource, scope.world)) scope.warn(text);
     for (const text of this.#strategyOf(kind).warnings?.(object) ?? []) scope.warn(text);
   }
@@ -95,14 +95,14 @@ export class ObjectPreparer {
     old: KubeObject,
     options: {
       readonly change: Change;
-      readonly tracked?: boolean;
+      readonly keepsManagedFields?: boolean;
       readonly attempt: number;
     },
   ): Promise<Attributes> {
-    const sent = await options.change(old);
-    if (kind.custom !== undefined) applyDefaults(kind, sent, { keepsNulls: options.tracked });
-    const hasEmptyCollection = aspect.subresource === '' && hasSignificantEmptyField(kind, sent);
-    let next = aspect.merge(kind, old, sent);
+    const sentObject = await options.change(old);
+    if (kind.custom !== undefined) applyDefaults(kind, sentObject, { keepsNulls: options.keepsManagedFields });
+    const hasEmptyCollection = aspect.subresource === '' && hasSignificantEmptyField(kind, sentObject);
+    let next = aspect.merge(kind, old, sentObject);
     let metadataErrors = identityErrors(next, old);
     restoreIdentity(kind, next, old);
     if (aspect.subresource === 'status') this.#strategyOf(kind).defaultStatus?.(next);
@@ -110,10 +110,10 @@ export class ObjectPreparer {
     const { subresource } = aspect;
     normalizeObject(kind, next);
     // Records field owners before admission and strategies run, so the client does not own their changes.
-    if (options.tracked !== true) {
+    if (options.keepsManagedFields !== true) {
       const nowMs = scope.world.clock.nowMs();
       const context = { kind, manager: scope.fieldManager, subresource, nowMs };
-      await withVersionsIfPossible(kind, (convert) => trackUpdate({ ...context, convert }, old, next));
+      await withOptionalConversions(kind, (convert) => trackUpdate({ ...context, convert }, old, next));
     }
     const baseAttributes = { scope, operation: 'UPDATE', kind, subresource, old } as const;
     await this.#admit({ object: next, ...baseAttributes });
@@ -132,9 +132,9 @@ export class ObjectPreparer {
       isTrusted && subresource === 'status' ? [] : await this.#validationErrors(attributes);
     metadataErrors.unshift(...finalizerErrors(next, old));
     // Kubernetes validates an update's metadata twice, so its message lists these errors twice.
-    throwInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...validationErrors]);
-    if (options.attempt === 1) this.#warn(attributes);
-    shareEqual(next, old);
+    throwIfInvalid(kind, next, [...metadataErrors, ...metadataErrors, ...validationErrors]);
+    if (options.attempt === 1) this.#addWarnings(attributes);
+    reuseUnchangedFields(next, old);
     if (hasEmptyCollection || isNewGeneration(kind, subresource, { next, old }))
       next.metadata.generation = (old.metadata.generation ?? 0) + 1;
     if (isUnchanged(next, old)) next.metadata = { ...old.metadata };
@@ -173,7 +173,7 @@ export function creationAttributes(scope: RequestScope, kind: KindInfo, object: 
   return { scope, operation: 'CREATE', kind, subresource: '', object, old: undefined };
 }
 
-function throwInvalid(kind: KindInfo, object: KubeObject, errors: ReturnType<typeof validate>): void {
+function throwIfInvalid(kind: KindInfo, object: KubeObject, errors: ReturnType<typeof validate>): void {
   if (errors.length > 0)
     throw statusErrors.invalid({ ...kind, ...kind.storedAs }, object.metadata.name, errors);
 }

@@ -6,7 +6,7 @@ import {
   type PolicyRule,
   type Subject,
 } from '@kubelab/api';
-import { uncovered } from '../auth/escalation.js';
+import { missingPermissions } from '../auth/escalation.js';
 
 const autoupdateAnnotation = 'rbac.authorization.kubernetes.io/autoupdate';
 
@@ -81,7 +81,7 @@ function hasAutoupdateOff({ metadata }: KubeObject): boolean {
 
 function missingRules(currentRules: readonly PolicyRule[], desired: readonly PolicyRule[]): PolicyRule[] {
   if (deepEqual(currentRules, desired)) return [];
-  return desired.filter((rule) => uncovered(currentRules, [rule]).length > 0);
+  return desired.filter((rule) => missingPermissions(currentRules, [rule]).length > 0);
 }
 
 function mergedMetadata(existing: KubeObject, desired: KubeObject): KubeObject['metadata'] {

@@ -53,7 +53,7 @@ export class SystemObjects {
   /** Like ensure() for each object, in parallel and with one read of the store. */
   async ensureAll(kind: KindInfo, desired: readonly KubeObject[]): Promise<void> {
     const cache = await this.#dependencies.apiObjects.storage.consistentCache(kind);
-    const hasUndecodable = cache.undecodable.length > 0;
+    const hasUndecodable = cache.undecodableKeys.length > 0;
     await Promise.all(
       desired.map(async (object) => {
         const { namespace = '', name } = object.metadata;
@@ -69,7 +69,7 @@ export class SystemObjects {
    * Webhooks are not called: they may run in this cluster, and no pod can run before the system objects
    * exist.
    */
-  #scope(): RequestScope {
+  #createScope(): RequestScope {
     return { ...serverScope(this.#dependencies.world), skipsWebhooks: true };
   }
 
@@ -104,7 +104,7 @@ export class SystemObjects {
 
   async #create(kind: KindInfo, desired: KubeObject): Promise<void> {
     const manager = kind.group === flowSchemaKind.group ? { fieldManager: flowControlFieldManager } : {};
-    const scope = { ...this.#scope(), ...manager };
+    const scope = { ...this.#createScope(), ...manager };
     const { namespace = '' } = desired.metadata;
     try {
       await this.#dependencies.apiObjects.create(scope, kind, namespace, structuredClone(desired));
@@ -120,7 +120,7 @@ export class SystemObjects {
     if (hasDesiredContent(existing, desired)) return;
     const { namespace = '', name } = desired.metadata;
     await this.#dependencies.apiObjects.mutate(
-      this.#scope(),
+      this.#createScope(),
       { kind, namespace, name },
       '',
       (object) => void Object.assign(object, Object.fromEntries(contentEntries(desired))),
@@ -166,7 +166,7 @@ export class SystemObjects {
   ): Promise<void> {
     if (next === undefined) return this.delete(ref);
     await this.#dependencies.apiObjects.mutate(
-      this.#scope(),
+      this.#createScope(),
       ref,
       '',
       (object) => void Object.assign(object, next),
@@ -175,7 +175,7 @@ export class SystemObjects {
 
   async delete(ref: { kind: KindInfo; namespace: string; name: string }): Promise<void> {
     try {
-      await this.#dependencies.apiObjects.delete(this.#scope(), ref, {});
+      await this.#dependencies.apiObjects.delete(this.#createScope(), ref, {});
     } catch (error) {
       // Another instance has deleted it.
       if (!(error instanceof ApiError) || error.reason !== 'NotFound') throw error;

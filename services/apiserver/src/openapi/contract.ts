@@ -7,7 +7,7 @@ export interface Document {
 }
 
 /** Called between the steps of building a document, which can take 50 ms, so that other requests can run. */
-export type Turn = () => Promise<void>;
+export type YieldToEventLoop = () => Promise<void>;
 
 /** The paths and definitions that CRDs or an extension server add to the OpenAPI v2 (Swagger) document. */
 export interface SwaggerPart {

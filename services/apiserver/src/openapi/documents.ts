@@ -9,7 +9,7 @@ import {
   releaseOf,
   type Versioned,
 } from '@kubelab/api';
-import type { Document, Swagger, SwaggerPart, Turn } from './contract.js';
+import type { Document, Swagger, SwaggerPart, YieldToEventLoop } from './contract.js';
 import { encodeSwagger, encodeSwaggerPart } from './gnostic.js';
 import { commonTypes, listSchemaName, patchSchema, pathsFor, subresourceBody } from './paths.js';
 import { collectSchemas, type Dialect, gvkOf, type Schemas } from './schemas.js';
@@ -18,8 +18,8 @@ import { collectSchemas, type Dialect, gvkOf, type Schemas } from './schemas.js'
 export interface Documents {
   /** Names such as `apis/apps/v1`. */
   readonly names: readonly string[];
-  v3(name: string, turn: Turn): Promise<Document | undefined>;
-  v2(format: 'json' | 'protobuf', turn: Turn): Promise<Document>;
+  v3(name: string, yieldToEventLoop: YieldToEventLoop): Promise<Document | undefined>;
+  v2(format: 'json' | 'protobuf', yieldToEventLoop: YieldToEventLoop): Promise<Document>;
 }
 
 const infoOf = (cluster: Versioned) => ({ title: 'Kubernetes', version: releaseOf(cluster) });
@@ -46,27 +46,27 @@ class BuiltInDocuments implements Documents {
     this.names = this.#groups.map(documentName);
   }
 
-  async v3(name: string, turn: Turn): Promise<Document | undefined> {
+  async v3(name: string, yieldToEventLoop: YieldToEventLoop): Promise<Document | undefined> {
     const kinds = this.#groups.find((groupVersion) => documentName(groupVersion) === name)?.kinds;
     if (kinds === undefined) return undefined;
     return this.#memoize(name, async () => {
-      const value = await buildV3(this, kinds, turn);
+      const value = await buildV3(this, kinds, yieldToEventLoop);
       return documentFromBytes(Buffer.from(jsonText(value)));
     });
   }
 
-  v2(format: 'json' | 'protobuf', turn: Turn): Promise<Document> {
+  v2(format: 'json' | 'protobuf', yieldToEventLoop: YieldToEventLoop): Promise<Document> {
     return this.#memoize(format, async () => {
-      const value = await this.swagger(turn);
-      await turn();
+      const value = await this.swagger(yieldToEventLoop);
+      await yieldToEventLoop();
       if (format === 'json') return documentFromBytes(Buffer.from(jsonText(value)));
-      return documentFromBytes(await encodeSwagger(value, turn));
+      return documentFromBytes(await encodeSwagger(value, yieldToEventLoop));
     });
   }
 
-  swagger(turn: Turn): Promise<Swagger> {
+  swagger(yieldToEventLoop: YieldToEventLoop): Promise<Swagger> {
     const kinds = this.#groups.flatMap((groupVersion) => groupVersion.kinds);
-    this.#swagger ??= swaggerOf(this, kinds, turn);
+    this.#swagger ??= buildSwagger(this, kinds, yieldToEventLoop);
     return this.#swagger;
   }
 
@@ -92,30 +92,30 @@ export function combineDocuments(cluster: Versioned, custom: CustomDocuments): D
   if (custom.v3.size === 0 && Object.keys(custom.v2.paths).length === 0) return builtIn;
   return {
     names: [...builtIn.names, ...custom.v3.keys()],
-    v3: async (name, turn) => custom.v3.get(name) ?? builtIn.v3(name, turn),
-    v2: (format, turn) => {
+    v3: async (name, yieldToEventLoop) => custom.v3.get(name) ?? builtIn.v3(name, yieldToEventLoop),
+    v2: (format, yieldToEventLoop) => {
       const cache = mergedDocuments.get(custom.v2) ?? new Map<string, Promise<Document>>();
       mergedDocuments.set(custom.v2, cache);
-      const pendingDocument = cache.get(format) ?? swaggerWith(builtIn, custom.v2, format, turn);
+      const pendingDocument = cache.get(format) ?? mergedSwagger(builtIn, custom.v2, format, yieldToEventLoop);
       cache.set(format, pendingDocument);
       return pendingDocument;
     },
   };
 }
 
-async function swaggerWith(
+async function mergedSwagger(
   builtIn: BuiltInDocuments,
   customPart: SwaggerPart,
   format: 'json' | 'protobuf',
-  turn: Turn,
+  yieldToEventLoop: YieldToEventLoop,
 ): Promise<Document> {
-  const builtInSwagger = await builtIn.swagger(turn);
+  const builtInSwagger = await builtIn.swagger(yieldToEventLoop);
   // Extension servers define Kubernetes' own types too. If a name occurs twice, the built-in one wins.
   const newDefinitions = Object.entries(customPart.definitions).filter(([name]) => builtInSwagger.definitions[name] === undefined);
   const definitions = Object.fromEntries(newDefinitions);
   if (format === 'protobuf') {
-    const { body } = await builtIn.v2(format, turn);
-    return documentFromBytes(Buffer.concat([body, await encodeSwaggerPart({ paths: customPart.paths, definitions }, turn)]));
+    const { body } = await builtIn.v2(format, yieldToEventLoop);
+    return documentFromBytes(Buffer.concat([body, await encodeSwaggerPart({ paths: customPart.paths, definitions }, yieldToEventLoop)]));
   }
   const paths = { ...builtInSwagger.paths, ...customPart.paths };
   return makeDocument({ ...builtInSwagger, paths, definitions: { ...builtInSwagger.definitions, ...definitions } });
@@ -145,30 +145,30 @@ function documentFromBytes(bytes: Uint8Array): Document {
   return { body: new Uint8Array(bytes), hash };
 }
 
-async function buildV3(cluster: Versioned, kinds: readonly KindInfo[], turn: Turn): Promise<object> {
-  const schemas = await buildSchemas(cluster, 'v3', kinds, turn);
+async function buildV3(cluster: Versioned, kinds: readonly KindInfo[], yieldToEventLoop: YieldToEventLoop): Promise<object> {
+  const schemas = await buildSchemas(cluster, 'v3', kinds, yieldToEventLoop);
   return {
     openapi: '3.0.0',
     info: infoOf(cluster),
-    paths: await buildPaths('v3', kinds, turn),
+    paths: await buildPaths('v3', kinds, yieldToEventLoop),
     components: { schemas },
   };
 }
 
-async function swaggerOf(cluster: Versioned, kinds: readonly KindInfo[], turn: Turn): Promise<Swagger> {
-  const definitions = await buildSchemas(cluster, 'v2', kinds, turn);
-  return { swagger: '2.0', info: infoOf(cluster), paths: await buildPaths('v2', kinds, turn), definitions };
+async function buildSwagger(cluster: Versioned, kinds: readonly KindInfo[], yieldToEventLoop: YieldToEventLoop): Promise<Swagger> {
+  const definitions = await buildSchemas(cluster, 'v2', kinds, yieldToEventLoop);
+  return { swagger: '2.0', info: infoOf(cluster), paths: await buildPaths('v2', kinds, yieldToEventLoop), definitions };
 }
 
 async function buildPaths(
   dialect: Dialect,
   kinds: readonly KindInfo[],
-  turn: Turn,
+  yieldToEventLoop: YieldToEventLoop,
 ): Promise<Record<string, object>> {
   const pathEntries: [string, object][] = [];
   for (const kind of kinds) {
     pathEntries.push(...pathsFor(dialect, kind));
-    await turn();
+    await yieldToEventLoop();
   }
   return Object.fromEntries(pathEntries);
 }
@@ -177,12 +177,12 @@ async function buildSchemas(
   cluster: Versioned,
   dialect: Dialect,
   kinds: readonly KindInfo[],
-  turn: Turn,
+  yieldToEventLoop: YieldToEventLoop,
 ): Promise<Schemas> {
   const schemas: Schemas = {};
   for (const kind of kinds) {
     collectSchemas(cluster, dialect, kind.schema, schemas, [gvkOf(kind)]);
-    await turn();
+    await yieldToEventLoop();
   }
   for (const kind of kinds) {
     const list = listSchemaName(kind);

@@ -1,6 +1,6 @@
 import { isObject, jsonText } from '@kubelab/api';
 import { boolField, type EncodedField, messageField, textField } from '../protobuf/pieces.js';
-import type { Swagger, SwaggerPart, Turn } from './contract.js';
+import type { Swagger, SwaggerPart, YieldToEventLoop } from './contract.js';
 
 /** Number of paths or definitions that are encoded before yielding to the event loop. */
 const entriesPerYield = 4;
@@ -10,13 +10,13 @@ const entriesPerYield = 4;
  * google/gnostic-models), the only format that kubectl up to 1.28 requests. It supports the parts of the
  * format that kubelab's documents use. The numbers in this file are the field numbers of OpenAPIv2.proto.
  */
-export async function encodeSwagger(document: Swagger, turn: Turn): Promise<Uint8Array> {
+export async function encodeSwagger(document: Swagger, yieldToEventLoop: YieldToEventLoop): Promise<Uint8Array> {
   const { info } = document;
   const head = [
     textField(1, document.swagger),
     messageField(2, [textField(1, info.title), textField(2, info.version)]),
   ];
-  return Buffer.concat([...head, await encodeSwaggerPart(document, turn)]);
+  return Buffer.concat([...head, await encodeSwaggerPart(document, yieldToEventLoop)]);
 }
 
 /**
@@ -25,7 +25,7 @@ export async function encodeSwagger(document: Swagger, turn: Turn): Promise<Uint
  */
 export async function encodeSwaggerPart(
   { paths, definitions }: SwaggerPart,
-  turn: Turn,
+  yieldToEventLoop: YieldToEventLoop,
 ): Promise<Uint8Array> {
   const encodeEntries = async (
     fieldNumber: number,
@@ -35,13 +35,13 @@ export async function encodeSwaggerPart(
     const encodedEntries: EncodedField[] = [];
     for (const [name, value] of entries) {
       encodedEntries.push(namedEntry(fieldNumber, name, encodeValue(value)));
-      if (encodedEntries.length % entriesPerYield === 0) await turn();
+      if (encodedEntries.length % entriesPerYield === 0) await yieldToEventLoop();
     }
     return encodedEntries;
   };
   return Buffer.concat([
     messageField(8, await encodeEntries(2, Object.entries(paths), encodePathItem)),
-    messageField(9, await encodeEntries(1, Object.entries(definitions), schema)),
+    messageField(9, await encodeEntries(1, Object.entries(definitions), encodeSchema)),
   ]);
 }
 
@@ -84,7 +84,7 @@ function encodeOperation(item: Record<string, unknown>): EncodedField[] {
 function encodeResponses(value: unknown): EncodedField[] {
   return Object.entries(isObject(value) ? value : {}).map(([code, response]) => {
     if (!isObject(response)) return namedEntry(1, code, []);
-    const body = messageField(2, [messageField(1, schema(response.schema))]);
+    const body = messageField(2, [messageField(1, encodeSchema(response.schema))]);
     return namedEntry(1, code, [messageField(1, [...textFields(1, response.description), body])]);
   });
 }
@@ -95,17 +95,17 @@ function encodeParameter(value: unknown): EncodedField[] {
   const required = value.required === true;
   if (value.in === 'body') {
     const body = [...textFields(2, value.name), ...textFields(3, 'body'), boolField(4, required)];
-    return [messageField(1, [messageField(1, [...body, messageField(5, schema(value.schema))])])];
+    return [messageField(1, [messageField(1, [...body, messageField(5, encodeSchema(value.schema))])])];
   }
   const inPath = value.in === 'path';
   // Path parameters have no allow_empty_value, so their later fields have other numbers
   // than those of query parameters.
   const commonFields = [boolField(1, required), ...textFields(2, value.in), ...textFields(4, value.name)];
-  const typed = [...commonFields, ...textFields(inPath ? 5 : 6, value.type)];
-  return [messageField(1, [messageField(2, [messageField(inPath ? 4 : 3, typed)])])];
+  const parameterFields = [...commonFields, ...textFields(inPath ? 5 : 6, value.type)];
+  return [messageField(1, [messageField(2, [messageField(inPath ? 4 : 3, parameterFields)])])];
 }
 
-function schema(value: unknown): EncodedField[] {
+function encodeSchema(value: unknown): EncodedField[] {
   if (!isObject(value)) return [];
   const { items, additionalProperties, properties } = value;
   return [
@@ -115,15 +115,15 @@ function schema(value: unknown): EncodedField[] {
     ...textFields(19, value.required),
     ...asArray(value.enum).map((choice) => messageField(20, encodeAny(choice))),
     ...(isObject(additionalProperties)
-      ? [messageField(21, [messageField(1, schema(additionalProperties))])]
+      ? [messageField(21, [messageField(1, encodeSchema(additionalProperties))])]
       : []),
     ...(typeof value.type === 'string' ? [messageField(22, textFields(1, value.type))] : []),
-    ...(isObject(items) ? [messageField(23, [messageField(1, schema(items))])] : []),
+    ...(isObject(items) ? [messageField(23, [messageField(1, encodeSchema(items))])] : []),
     ...(isObject(properties)
       ? [
           messageField(
             25,
-            Object.entries(properties).map(([name, property]) => namedEntry(1, name, schema(property))),
+            Object.entries(properties).map(([name, property]) => namedEntry(1, name, encodeSchema(property))),
           ),
         ]
       : []),

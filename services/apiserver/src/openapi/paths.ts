@@ -80,11 +80,11 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
     pathEntries.push([`${collectionPath}/{name}`, buildPathItem({ ...context, hasName: true }, objectVerbs)]);
   if (kind.namespaced && verbs.includes('list'))
     pathEntries.push([`${base}/${kind.resource}`, buildPathItem({ ...context, allNamespaces: true }, ['list'])]);
-  for (const sub of kind.subresources)
-    for (const { name: schema, bodyGvk } of subresourceBody(kind, sub))
+  for (const subresource of kind.subresources)
+    for (const { name: schema, bodyGvk } of subresourceBody(kind, subresource))
       pathEntries.push([
-        `${collectionPath}/{name}/${sub.name}`,
-        buildPathItem({ ...context, hasName: true, schema, bodyGvk }, sub.verbs),
+        `${collectionPath}/{name}/${subresource.name}`,
+        buildPathItem({ ...context, hasName: true, schema, bodyGvk }, subresource.verbs),
       ]);
   return pathEntries;
 }
@@ -92,11 +92,11 @@ export function pathsFor(dialect: Dialect, kind: KindInfo): [string, object][] {
 /** The type of a subresource's body. Streams and proxies have none. */
 export function subresourceBody(
   kind: KindInfo,
-  sub: SubresourceInfo,
+  subresource: SubresourceInfo,
 ): { name: string; bodyGvk: ReturnType<typeof gvkOf> }[] {
-  if (sub.kind === undefined) return [{ name: kind.schema, bodyGvk: gvkOf(kind) }];
-  const bodyGvk = { group: sub.group ?? kind.group, version: sub.version ?? kind.version, kind: sub.kind };
-  const name = subSchema(bodyGvk);
+  if (subresource.kind === undefined) return [{ name: kind.schema, bodyGvk: gvkOf(kind) }];
+  const bodyGvk = { group: subresource.group ?? kind.group, version: subresource.version ?? kind.version, kind: subresource.kind };
+  const name = subresourceSchemaName(bodyGvk);
   return name === undefined ? [] : [{ name, bodyGvk }];
 }
 
@@ -106,7 +106,7 @@ export function listSchemaName({ schema, listKind }: KindInfo): string {
 }
 
 /** Returns undefined for streams and proxies, whose bodies have no type. */
-function subSchema({ group, version, kind }: ReturnType<typeof gvkOf>): string | undefined {
+function subresourceSchemaName({ group, version, kind }: ReturnType<typeof gvkOf>): string | undefined {
   const name = `io.k8s.api.${group === '' ? 'core' : (group.split('.')[0] ?? group)}.${version}.${kind}`;
   return hasType(name) ? name : undefined;
 }

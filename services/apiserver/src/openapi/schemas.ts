@@ -67,7 +67,7 @@ function collectScalar(dialect: Dialect, type: FieldType, schemas: Schemas): voi
   if (type.is === 'list' || type.is === 'map') collectScalar(dialect, type.of, schemas);
   if (type.is !== 'scalar') return;
   const name = namedScalars[type.scalar];
-  if (name !== undefined) schemas[name] ??= tableOf(dialect)[type.scalar];
+  if (name !== undefined) schemas[name] ??= scalarSchemasOf(dialect)[type.scalar];
 }
 
 function referencedTypes(type: FieldType): string[] {
@@ -118,29 +118,29 @@ const scalarSchemasV2: Readonly<Record<string, object>> = {
   intOrString: { type: 'string', format: 'int-or-string' },
 };
 
-const tableOf = (dialect: Dialect) => (dialect === 'v2' ? scalarSchemasV2 : scalarSchemas);
+const scalarSchemasOf = (dialect: Dialect) => (dialect === 'v2' ? scalarSchemasV2 : scalarSchemas);
 
 /** `anyJsonSchema`: the name of the schema for the scalar type `any`, if it is not an object. */
 function schemaOf(dialect: Dialect, type: FieldType, anyJsonSchema?: string): object {
   switch (type.is) {
     case 'scalar': {
       const name = type.scalar === 'any' ? anyJsonSchema : namedScalars[type.scalar];
-      if (name === undefined) return tableOf(dialect)[type.scalar] ?? { type: 'object' };
+      if (name === undefined) return scalarSchemasOf(dialect)[type.scalar] ?? { type: 'object' };
       return dialect === 'v2' ? schemaRef(dialect, name) : { allOf: [schemaRef(dialect, name)] };
     }
     case 'list':
-      return { type: 'array', items: wrapped(dialect, type.of, anyJsonSchema) };
+      return { type: 'array', items: nestedSchema(dialect, type.of, anyJsonSchema) };
     case 'map':
-      return { type: 'object', additionalProperties: wrapped(dialect, type.of, anyJsonSchema) };
+      return { type: 'object', additionalProperties: nestedSchema(dialect, type.of, anyJsonSchema) };
     case 'object':
-      return wrapped(dialect, type);
+      return nestedSchema(dialect, type);
     default:
       return type satisfies never;
   }
 }
 
 /** In OpenAPI v3, a reference with further attributes must be inside allOf. */
-function wrapped(dialect: Dialect, type: FieldType, anyJsonSchema?: string): object {
+function nestedSchema(dialect: Dialect, type: FieldType, anyJsonSchema?: string): object {
   if (type.is !== 'object') return schemaOf(dialect, type, anyJsonSchema);
   const target = schemaRef(dialect, type.name);
   return dialect === 'v2' ? target : { default: {}, allOf: [target] };

@@ -22,7 +22,7 @@ export interface TableOptions extends Versioned {
 }
 
 /** Converts objects to the table that kubectl prints (meta.k8s.io/v1 Table). */
-export function tableFor(kind: KindInfo, objects: readonly KubeObject[], options: TableOptions) {
+export function tableForKind(kind: KindInfo, objects: readonly KubeObject[], options: TableOptions) {
   return {
     ...tableHead(kind, options),
     rows: objects.map((object) => tableRow(kind, object, options)),
@@ -30,7 +30,7 @@ export function tableFor(kind: KindInfo, objects: readonly KubeObject[], options
 }
 
 /** A table with the given columns, for objects that are not of a registered kind. */
-export function tableOf(columns: readonly Column[], objects: readonly KubeObject[], options: TableOptions) {
+export function tableWithColumns(columns: readonly Column[], objects: readonly KubeObject[], options: TableOptions) {
   return {
     ...buildHead(columns, options),
     rows: objects.map((object) => buildRow(columns, object, object, options)),
@@ -70,8 +70,8 @@ function buildHead(columns: readonly Column[], options: Pick<TableOptions, 'meta
 }
 
 export function tableRow(kind: KindInfo, object: KubeObject, options: Omit<TableOptions, 'metadata'>) {
-  const served = options.includeObject === 'Object' ? withNulls(kind, object) : object;
-  return buildRow(columnsOf(kind, options), served, toStored(kind, object), options);
+  const servedObject = options.includeObject === 'Object' ? withNulls(kind, object) : object;
+  return buildRow(columnsOf(kind, options), servedObject, toStored(kind, object), options);
 }
 
 /** `columnSource` is the version of the object that the columns expect. */

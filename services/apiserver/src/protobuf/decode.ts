@@ -15,12 +15,12 @@ const utf8 = new TextDecoder('utf-8', { fatal: true });
 export function decodeProtobuf(body: Uint8Array): Record<string, unknown> {
   if (magic.some((byte, at) => body[at] !== byte))
     throw new ProtobufError('provided data does not appear to be a protobuf message, expected prefix k8s');
-  const unknown = [...rawFields(body.subarray(magic.length))];
-  const typeMeta = [...rawFields(bytesField(unknown, 1))];
-  const [apiVersion, kind] = [textOf(bytesField(typeMeta, 1)), textOf(bytesField(typeMeta, 2))];
+  const envelope = [...rawFields(body.subarray(magic.length))];
+  const typeMeta = [...rawFields(bytesField(envelope, 1))];
+  const [apiVersion, kind] = [decodeUtf8(bytesField(typeMeta, 1)), decodeUtf8(bytesField(typeMeta, 2))];
   const message = findKindMessage(apiVersion, kind);
   if (message === undefined) throw new ProtobufError(`no kind "${kind}" is registered for "${apiVersion}"`);
-  return { apiVersion, kind, ...decodeMessage(message, bytesField(unknown, 2), 0) };
+  return { apiVersion, kind, ...decodeMessage(message, bytesField(envelope, 2), 0) };
 }
 
 function decodeMessage(spec: MessageSpec, bytes: Uint8Array, depth: number): Record<string, unknown> {
@@ -53,27 +53,27 @@ function decodeMessage(spec: MessageSpec, bytes: Uint8Array, depth: number): Rec
 function decodeMapEntry(field: FieldSpec, scope: string, rawField: RawField, depth: number): [string, unknown] {
   const entry = [...rawFields(asBytes(rawField))];
   const value = entry.find((part) => part.number === 2) ?? { number: 2, value: new Uint8Array(0) };
-  return [textOf(bytesField(entry, 1)), decodeValue(field.type, scope, value, depth + 1)];
+  return [decodeUtf8(bytesField(entry, 1)), decodeValue(field.type, scope, value, depth + 1)];
 }
 
 function decodeValue(type: string, scope: string, rawField: RawField, depth: number): unknown {
-  const special = scalars[type];
-  if (special !== undefined) return special(rawField);
+  const decodeScalar = scalarDecoders[type];
+  if (decodeScalar !== undefined) return decodeScalar(rawField);
   const message = findMessage(type, scope);
   if (message === undefined) throw new ProtobufError(`the type ${type} is not known`);
   const value = decodeMessage(message, asBytes(rawField), depth + 1);
-  return unions[type]?.(value) ?? value;
+  return unionDecoders[type]?.(value) ?? value;
 }
 
 /** Messages that have several possible forms in JSON: parts of a custom resource's schema. */
-const unions: Readonly<Record<string, (value: Record<string, unknown>) => unknown>> = {
+const unionDecoders: Readonly<Record<string, (value: Record<string, unknown>) => unknown>> = {
   JSONSchemaPropsOrArray: ({ schema, jSONSchemas }) => schema ?? jSONSchemas,
   JSONSchemaPropsOrBool: ({ schema, allows }) => schema ?? allows === true,
   JSONSchemaPropsOrStringArray: ({ schema, property }) => schema ?? property,
 };
 
-const scalars: Readonly<Record<string, (rawField: RawField) => unknown>> = {
-  string: (rawField) => textOf(asBytes(rawField)),
+const scalarDecoders: Readonly<Record<string, (rawField: RawField) => unknown>> = {
+  string: (rawField) => decodeUtf8(asBytes(rawField)),
   bool: (rawField) => rawField.value !== 0n,
   int32: decodeInteger,
   int64: decodeInteger,
@@ -87,14 +87,14 @@ const scalars: Readonly<Record<string, (rawField: RawField) => unknown>> = {
   Time: (rawField) => decodeTime(asBytes(rawField), 0),
   MicroTime: (rawField) => decodeTime(asBytes(rawField), 6),
   Duration: (rawField) => `${Number(numberField([...rawFields(asBytes(rawField))], 1)) / 1e9}s`,
-  Quantity: (rawField) => textOf(bytesField([...rawFields(asBytes(rawField))], 1)),
+  Quantity: (rawField) => decodeUtf8(bytesField([...rawFields(asBytes(rawField))], 1)),
   IntOrString: (rawField) => {
     const fields = [...rawFields(asBytes(rawField))];
-    return numberField(fields, 1) === 0n ? Number(numberField(fields, 2)) : textOf(bytesField(fields, 3));
+    return numberField(fields, 1) === 0n ? Number(numberField(fields, 2)) : decodeUtf8(bytesField(fields, 3));
   },
   FieldsV1: (rawField) => decodeJson(bytesField([...rawFields(asBytes(rawField))], 1)),
   RawExtension: (rawField) => decodeJson(bytesField([...rawFields(asBytes(rawField))], 1)),
-  ExtraValue: (rawField) => [...rawFields(asBytes(rawField))].map((part) => textOf(asBytes(part))),
+  ExtraValue: (rawField) => [...rawFields(asBytes(rawField))].map((part) => decodeUtf8(asBytes(part))),
 };
 
 function decodeInteger(rawField: RawField): number {
@@ -120,7 +120,7 @@ function decodeTime(bytes: Uint8Array, decimals: 0 | 6): string | undefined {
 
 function decodeJson(bytes: Uint8Array): unknown {
   try {
-    return bytes.byteLength === 0 ? undefined : JSON.parse(textOf(bytes));
+    return bytes.byteLength === 0 ? undefined : JSON.parse(decodeUtf8(bytes));
   } catch (error) {
     throw new ProtobufError('embedded JSON does not parse', { cause: error });
   }
@@ -146,7 +146,7 @@ function numberField(fields: readonly RawField[], fieldNumber: number): bigint {
   return BigInt.asIntN(64, found);
 }
 
-function textOf(bytes: Uint8Array): string {
+function decodeUtf8(bytes: Uint8Array): string {
   try {
     return utf8.decode(bytes);
   } catch (error) {

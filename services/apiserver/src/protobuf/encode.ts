@@ -13,13 +13,13 @@ const magic = new TextEncoder().encode('k8s\0');
  * encoded as a list of its items' kind.
  */
 export function encodeProtobuf(object: object): Uint8Array {
-  const { apiVersion, kind } = typeOf(object);
+  const { apiVersion, kind } = typeMetaOf(object);
   return bytesWrittenBy(() => writeEnvelope(apiVersion, kind, () => writeObject(apiVersion, kind, object)));
 }
 
 /** Encodes only the message of an object, as in the items of a list. */
 export function encodeMessage(object: object): Uint8Array {
-  const { apiVersion, kind } = typeOf(object);
+  const { apiVersion, kind } = typeMetaOf(object);
   return bytesWrittenBy(() => writeObject(apiVersion, kind, object));
 }
 
@@ -32,7 +32,7 @@ export function wrapInEnvelope(apiVersion: string, kind: string, message: Uint8A
  * Creates a frame of a watch: its length in 32 bits, big endian, then WatchEvent { 1 type, 2 object
  * RawExtension { 1 raw } } without the prefix `k8s\0`. The object in it is a whole body.
  */
-export function watchFrame(type: string, body: Uint8Array): Uint8Array {
+export function encodeWatchFrame(type: string, body: Uint8Array): Uint8Array {
   return bytesWrittenBy(() => {
     writer.bytes(body);
     writer.writePrefix(1, body.byteLength);
@@ -64,7 +64,7 @@ export function encodeListFrame(
     writeTypeMeta(apiVersion, kind);
     writer.bytes(magic);
   });
-  const tail = Buffer.concat([metadataLast ? listMeta : new Uint8Array(0), unknownEnd]);
+  const tail = Buffer.concat([metadataLast ? listMeta : new Uint8Array(0), envelopeSuffix]);
   return { head, tail: new Uint8Array(tail) };
 }
 
@@ -74,16 +74,16 @@ export function itemPrefix(apiVersion: string, messageBytes: number): Uint8Array
 }
 
 /** The last fields of runtime.Unknown: contentEncoding and contentType. Go writes both, although empty. */
-const unknownEnd = Uint8Array.from([0x1a, 0, 0x22, 0]);
+const envelopeSuffix = Uint8Array.from([0x1a, 0, 0x22, 0]);
 
-function typeOf(object: object): { apiVersion: string; kind: string } {
+function typeMetaOf(object: object): { apiVersion: string; kind: string } {
   const { apiVersion, kind } = isObject(object) ? object : {};
   if (typeof apiVersion === 'string' && typeof kind === 'string') return { apiVersion, kind };
   throw new ProtobufError('the object has no apiVersion and kind');
 }
 
 function writeEnvelope(apiVersion: string, kind: string, writeBody: () => void): void {
-  writer.bytes(unknownEnd);
+  writer.bytes(envelopeSuffix);
   const sizeBefore = writer.size;
   writeBody();
   writer.writePrefix(2, writer.size - sizeBefore);

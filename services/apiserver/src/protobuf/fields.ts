@@ -65,19 +65,19 @@ export function fieldEncodingsOf(spec: MessageSpec): FieldEncodings {
 
 /** Returns the message of a type whose JSON is an object with the same fields. */
 export function findPlainMessage(type: string, scope: string): MessageSpec | undefined {
-  return type in scalars || type in unions ? undefined : findMessage(type, scope);
+  return type in scalarEncodings || type in unionConverters ? undefined : findMessage(type, scope);
 }
 
 function encodingOf(type: string, scope: string): Encoding {
-  const special = scalars[type];
-  if (special !== undefined) return special;
+  const scalarEncoding = scalarEncodings[type];
+  if (scalarEncoding !== undefined) return scalarEncoding;
   const message = findMessage(type, scope);
   if (message === undefined) throw new ProtobufError(`the type ${type} is not known`);
-  const union = unions[type];
+  const convertUnion = unionConverters[type];
   const write: WriteValue = (value, name, depth) =>
     writeMessage(
       fieldEncodingsOf(message),
-      union === undefined ? requireObject(value ?? {}, name) : union(value),
+      convertUnion === undefined ? requireObject(value ?? {}, name) : convertUnion(value),
       depth + 1,
     );
   return { wireType: 2, write };
@@ -166,7 +166,7 @@ const stringListEncoding: Encoding = {
   },
 };
 
-const scalars: Readonly<Record<string, Encoding>> = {
+const scalarEncodings: Readonly<Record<string, Encoding>> = {
   string: { wireType: 2, write: (value = '', name) => writer.text(requireString(value, name)) },
   bool: {
     wireType: 0,
@@ -214,7 +214,7 @@ const scalars: Readonly<Record<string, Encoding>> = {
 };
 
 /** Messages that have several possible forms in JSON: parts of a custom resource's schema. */
-const unions: Readonly<Record<string, (value: unknown) => Readonly<Record<string, unknown>>>> = {
+const unionConverters: Readonly<Record<string, (value: unknown) => Readonly<Record<string, unknown>>>> = {
   JSONSchemaPropsOrArray: (value) => (Array.isArray(value) ? { jSONSchemas: value } : { schema: value }),
   JSONSchemaPropsOrBool: (value) =>
     typeof value === 'boolean' ? { allows: value } : { allows: true, schema: value },

@@ -27,7 +27,7 @@ export interface Token {
  * Finds the value that begins at `start`, and all values in it, without decoding any. `json` must be the
  * output of JSON.stringify without indentation: its syntax is not checked.
  */
-export function tokenAt(json: Uint8Array, start: number, previous: Token | undefined): Token {
+export function readToken(json: Uint8Array, start: number, previous: Token | undefined): Token {
   const token: Token = { start, end: start, hasEscapes: false, lastChild: undefined, previous };
   const firstByte = json[start];
   const { length } = json;
@@ -43,7 +43,7 @@ export function tokenAt(json: Uint8Array, start: number, previous: Token | undef
     token.end = offset + 1;
   } else if (firstByte === openBrace || firstByte === openBracket) {
     while (offset < length && json[offset] !== closeBrace && json[offset] !== closeBracket) {
-      token.lastChild = tokenAt(json, json[offset] === comma || json[offset] === colon ? offset + 1 : offset, token.lastChild);
+      token.lastChild = readToken(json, json[offset] === comma || json[offset] === colon ? offset + 1 : offset, token.lastChild);
       offset = token.lastChild.end;
     }
     token.end = offset + 1;

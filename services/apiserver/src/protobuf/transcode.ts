@@ -8,7 +8,7 @@ import {
   writeMember,
   writer,
 } from './fields.js';
-import { hasText, openBrace, openBracket, parseToken, quote, type Token, tokenAt } from './json-tokens.js';
+import { hasText, openBrace, openBracket, parseToken, quote, type Token, readToken } from './json-tokens.js';
 import { type MessageSpec, findKindMessage } from './tables.js';
 
 /**
@@ -20,7 +20,7 @@ export function transcodeMessage(kind: KindInfo, json: Uint8Array): Uint8Array |
   const layout = layoutOfKind(kind);
   if (layout === undefined) return undefined;
   const bytes = Buffer.from(json.buffer, json.byteOffset, json.byteLength);
-  return bytesWrittenBy(() => writeObject(layout, bytes, tokenAt(bytes, 0, undefined)));
+  return bytesWrittenBy(() => writeObject(layout, bytes, readToken(bytes, 0, undefined)));
 }
 
 interface Member {
@@ -33,7 +33,7 @@ interface Member {
   readonly isString: boolean;
   readonly isRawJson: boolean;
   /** What Go writes if JSON omits the field. */
-  readonly zero: Uint8Array | undefined;
+  readonly zeroBytes: Uint8Array | undefined;
 }
 
 interface Layout {
@@ -67,7 +67,7 @@ function layoutOf(spec: MessageSpec): Layout {
       nestedLayout: inner && layoutOf(inner),
       isString: field.type === 'string',
       isRawJson: field.type === 'FieldsV1',
-      zero: field.hasZeroValue ? bytesWrittenBy(() => writeField(field, undefined, 0)) : undefined,
+      zeroBytes: field.hasZeroValue ? bytesWrittenBy(() => writeField(field, undefined, 0)) : undefined,
     };
   });
   const byNameHash = new Map<number, Member[]>();
@@ -90,10 +90,10 @@ function writeObject(layout: Layout, json: Buffer, object: Token): void {
     if (member !== undefined && json[value.start] !== startOfNull) valueTokens[member.index] = value;
   }
   for (const member of layout.members) {
-    const { field, zero } = member;
+    const { field, zeroBytes } = member;
     const value = field.embedded ? object : valueTokens[member.index];
     if (value === undefined) {
-      if (zero !== undefined) writer.writeRange(zero, 0, zero.length);
+      if (zeroBytes !== undefined) writer.writeRange(zeroBytes, 0, zeroBytes.length);
     } else if (field.shape === 'one') {
       writeValue(member, json, value);
     } else if (field.shape === 'list' && json[value.start] === openBracket) {

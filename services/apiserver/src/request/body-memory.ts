@@ -5,7 +5,7 @@ export const bodyMemoryMax = 128 * 2 ** 20;
  * Bodies up to this size are not counted, so heartbeats and Leases are accepted
  * while large bodies fill the memory.
  */
-const uncountedMax = 16 * 2 ** 10;
+const uncountedBytesMax = 16 * 2 ** 10;
 
 /** The memory of one request's body. */
 export interface BodyReservation {
@@ -13,7 +13,7 @@ export interface BodyReservation {
    * Counts bytes that were received. Throws TooManyRequests, and releases the reservation, if the memory
    * limit is exceeded.
    */
-  take(bytes: number): void;
+  add(bytes: number): void;
   /** Idempotent. */
   release(): void;
 }
@@ -24,24 +24,24 @@ export interface BodyReservation {
  */
 export class BodyMemory {
   readonly #bytesMax: number;
-  #used = 0;
+  #usedBytes = 0;
 
   constructor(bytesMax = bodyMemoryMax) {
     this.#bytesMax = bytesMax;
   }
 
-  share(): BodyReservation {
-    let size = 0;
-    const countedBytes = () => (size > uncountedMax ? size : 0);
+  newReservation(): BodyReservation {
+    let bodyBytes = 0;
+    const countedBytes = () => (bodyBytes > uncountedBytesMax ? bodyBytes : 0);
     const resize = (bytes: number) => {
-      this.#used -= countedBytes();
-      size = bytes;
-      this.#used += countedBytes();
+      this.#usedBytes -= countedBytes();
+      bodyBytes = bytes;
+      this.#usedBytes += countedBytes();
     };
     return {
-      take: (bytes) => {
-        resize(size + bytes);
-        if (countedBytes() === 0 || this.#used <= this.#bytesMax) return;
+      add: (bytes) => {
+        resize(bodyBytes + bytes);
+        if (countedBytes() === 0 || this.#usedBytes <= this.#bytesMax) return;
         resize(0);
         throw statusErrors.tooManyRequests('Too many large requests, please try again later.', 1);
       },

@@ -43,7 +43,7 @@ const decoder = new TextDecoder('utf-8', { fatal: true });
  * Decodes header values as UTF-8, which Go's clients send and Node.js reads as Latin-1. Values
  * that are not UTF-8 stay unchanged.
  */
-export function utf8Header(value: string): string {
+export function decodeUtf8Header(value: string): string {
   // biome-ignore lint/suspicious/noControlCharactersInRegex: ASCII needs no decoding.
   if (/^[\x00-\x7f]*$/.test(value)) return value;
   try {

@@ -55,7 +55,7 @@ export function readBoolean(query: Query, name: string): boolean {
 /**
  * Formats a query string with its leading question mark. Returns an empty string if there are no parameters.
  */
-export function searchOf(query: Query): string {
+export function queryStringOf(query: Query): string {
   const parameters = new URLSearchParams();
   for (const [key, values] of Object.entries(query))
     for (const value of values) parameters.append(key, value);
@@ -75,15 +75,15 @@ export function parseRequestInfo(method: Method, path: string, query: Query): Re
   if (!isCore && !isNamedGroup) return { resource: false, verb: method.toLowerCase(), path };
   const [group = '', version = ''] = isCore ? ['', parts[1]] : [parts[1], parts[2]];
   let rest = parts.slice(isCore ? 2 : 3);
-  const watchPrefix = rest[0] === 'watch';
-  if (watchPrefix) rest = rest.slice(1);
+  const hasWatchPrefix = rest[0] === 'watch';
+  if (hasWatchPrefix) rest = rest.slice(1);
   let namespace = '';
   if (rest[0] === 'namespaces' && rest.length > 2 && !['finalize', 'status'].includes(rest[2] ?? '')) {
     namespace = rest[1] ?? '';
     rest = rest.slice(2);
   }
   const [resourceName = '', name = '', subresource = '', ...trailingParts] = rest;
-  const wantsWatch = watchPrefix || (name === '' && readBoolean(query, 'watch'));
+  const wantsWatch = hasWatchPrefix || (name === '' && readBoolean(query, 'watch'));
   const verb = (name === '' ? collectionVerbs : objectVerbs)[method];
   return {
     resource: true,

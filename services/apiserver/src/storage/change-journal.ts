@@ -20,7 +20,7 @@ const changedKeysMax = 100;
 const writesPerRequestMax = 10;
 const kindsWithRollouts = ['Deployment', 'StatefulSet', 'DaemonSet'];
 /** The verbs of the server's own writes, which have no request. */
-const verbs = { created: 'create', updated: 'update', deleted: 'delete' } as const;
+const verbByChangeType = { created: 'create', updated: 'update', deleted: 'delete' } as const;
 
 export interface Write extends AcceptedWrite {
   readonly scope: RequestScope;
@@ -107,7 +107,7 @@ function changeOf(write: Write, instance: string): Change {
     uid: object.metadata.uid ?? '',
     user: scope.user.name,
     manager: scope.fieldManager,
-    verb: scope.request?.verb ?? verbs[type],
+    verb: scope.request?.verb ?? verbByChangeType[type],
     subresource: scope.request?.subresource ?? '',
     instance,
     trace: scope.trace,
@@ -120,10 +120,10 @@ function changeOf(write: Write, instance: string): Change {
 function redactedChangedKeys({ kind, before, object }: Write): string[] | undefined {
   if (kind === secretKind) return changedKeys(before?.data, object.data);
   if (kind !== configMapKind) return undefined;
-  const stored = (state: KubeObject | undefined, key: string) =>
+  const redactedValue = (state: KubeObject | undefined, key: string) =>
     redactSetting(key, String(valueAt(state, 'data', key)));
   const keys = changedKeys(before?.data, object.data).filter(
-    (key) => stored(before, key) === stored(object, key),
+    (key) => redactedValue(before, key) === redactedValue(object, key),
   );
   return keys.length > 0 ? keys : undefined;
 }

@@ -26,17 +26,17 @@ export async function convertValues(
   const convert = kind.custom?.convert;
   if (convert === undefined) return values;
   const targetVersion = groupVersionOf(kind);
-  const toConvert = values.flatMap((value, valueIndex) => {
+  const pendingConversions = values.flatMap((value, valueIndex) => {
     const object = tryParseObject(value);
     return object === undefined || object.apiVersion === targetVersion ? [] : [{ valueIndex, object }];
   });
-  if (toConvert.length === 0) return values;
+  if (pendingConversions.length === 0) return values;
   const converted = await convert(
-    toConvert.map(({ object }) => object),
+    pendingConversions.map(({ object }) => object),
     targetVersion,
   );
   const results: ConvertedValue[] = [...values];
-  for (const [index, { valueIndex }] of toConvert.entries()) {
+  for (const [index, { valueIndex }] of pendingConversions.entries()) {
     const [value, object] = [values[valueIndex], converted[index]];
     if (value !== undefined && object !== undefined) results[valueIndex] = { ...value, converted: object };
   }
@@ -55,11 +55,11 @@ function tryParseObject({ value }: KeyValue): KubeObject | undefined {
 
 /** Returns the object in the version in which it is stored, without the fields that this version lacks. */
 export async function convertToStored(kind: KindInfo, object: KubeObject): Promise<KubeObject> {
-  const { convert, storedApiVersion, version } = kind.custom ?? {};
+  const { convert, storedApiVersion, findVersion } = kind.custom ?? {};
   if (storedApiVersion === undefined || object.apiVersion === storedApiVersion) return object;
   if (convert === undefined) {
     const stored = { ...deepClone(object), apiVersion: storedApiVersion };
-    version?.(storedApiVersion)?.custom?.prune(stored);
+    findVersion?.(storedApiVersion)?.custom?.prune(stored);
     return stored;
   }
   const { resourceVersion: _revision, ...metadata } = object.metadata;

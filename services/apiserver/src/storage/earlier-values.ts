@@ -18,7 +18,7 @@ export function upgradeObject(kind: KindInfo, object: KubeObject): void {
   const { managedFields } = object.metadata;
   for (const entry of Array.isArray(managedFields) ? managedFields : []) {
     if (!isObject(entry)) continue;
-    if (isObject(entry.fieldsV1)) entry.fieldsV1 = withAtomicItems(entry.fieldsV1, kind.custom === undefined);
+    if (isObject(entry.fieldsV1)) entry.fieldsV1 = makeItemsAtomic(entry.fieldsV1, kind.custom === undefined);
     // In earlier releases, kubelab's components used short field manager names, such as `scheduler` for
     // `kube-scheduler`, but only in updates of built-in kinds.
     const mayBeLegacyManager = kind.custom === undefined && entry.operation === 'Update';
@@ -29,11 +29,11 @@ export function upgradeObject(kind: KindInfo, object: KubeObject): void {
 /** Lists whose items are owned as a whole. Earlier releases listed the fields of their items. */
 const atomicLists = ['f:ownerReferences', 'f:imagePullSecrets', 'f:secrets', 'f:variables'];
 
-function withAtomicItems(fieldSet: JsonObject, isBuiltIn: boolean): JsonObject {
+function makeItemsAtomic(fieldSet: JsonObject, isBuiltIn: boolean): JsonObject {
   for (const [element, children] of Object.entries(fieldSet)) {
     if (!isObject(children) || (!isBuiltIn && element !== 'f:metadata')) continue;
     if (atomicLists.includes(element)) for (const item in children) setField(children, item, {});
-    else withAtomicItems(children, true);
+    else makeItemsAtomic(children, true);
   }
   return fieldSet;
 }

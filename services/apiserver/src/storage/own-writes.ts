@@ -26,8 +26,8 @@ export class PendingWrites {
    * and otherwise undefined.
    */
   take(key: string, kv: KeyValue): Uint8Array | undefined {
-    const written = this.#byKey.get(key);
+    const pendingValue = this.#byKey.get(key);
     this.#byKey.delete(key);
-    return written?.jsonOf(kv);
+    return pendingValue?.jsonOf(kv);
   }
 }

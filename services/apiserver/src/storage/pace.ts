@@ -1,9 +1,9 @@
 /** Long-running work yields after this time, so that other requests are served. */
-const turnMs = 8;
+const sliceMs = 8;
 
 export interface EventLoop {
   /** Resolves after the other waiting events have been handled. */
-  readonly turn: () => Promise<void>;
+  readonly yieldToEventLoop: () => Promise<void>;
   readonly monotonicMs: () => number;
 }
 
@@ -13,21 +13,21 @@ export interface EventLoop {
  */
 export class TimeSlice {
   readonly #eventLoop: EventLoop;
-  #turnStartMs: number;
+  #startedAtMs: number;
 
   constructor(eventLoop: EventLoop) {
     this.#eventLoop = eventLoop;
-    this.#turnStartMs = eventLoop.monotonicMs();
+    this.#startedAtMs = eventLoop.monotonicMs();
   }
 
   /** Whether the work has used up its time slice and should yield. */
   get isUsedUp(): boolean {
-    return this.#eventLoop.monotonicMs() - this.#turnStartMs >= turnMs;
+    return this.#eventLoop.monotonicMs() - this.#startedAtMs >= sliceMs;
   }
 
   /** Yields to the event loop, then starts a new time slice. */
   async pause(): Promise<void> {
-    await this.#eventLoop.turn();
-    this.#turnStartMs = this.#eventLoop.monotonicMs();
+    await this.#eventLoop.yieldToEventLoop();
+    this.#startedAtMs = this.#eventLoop.monotonicMs();
   }
 }

@@ -51,7 +51,7 @@ export async function readState(
 
 function eventLoopOf({ timers, clock }: World): EventLoop {
   return {
-    turn: () => new Promise((resolve) => timers.setImmediate(resolve)),
+    yieldToEventLoop: () => new Promise((resolve) => timers.setImmediate(resolve)),
     monotonicMs: () => clock.monotonicMs(),
   };
 }

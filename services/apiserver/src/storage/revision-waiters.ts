@@ -26,8 +26,8 @@ export class RevisionWaiters {
     this.#cache = cache;
   }
 
-  /** Resolves with true once `revision` is reached, and with false after `waitMs` or an abort. */
-  wait(revision: number, waitMs: number, signal: AbortSignal | undefined): Promise<boolean> {
+  /** Resolves with true once `revision` is reached, and with false after `timeoutMs` or an abort. */
+  wait(revision: number, timeoutMs: number, signal: AbortSignal | undefined): Promise<boolean> {
     const { timers } = this.#world;
     let cleanUp = () => {};
     const waitResult = new Promise<boolean>((resolve, reject) => {
@@ -39,12 +39,12 @@ export class RevisionWaiters {
       this.#feed.waitingListeners.add(this.#cache);
       // Without changes, the store reports its revision only on request.
       const progressTimer = timers.setInterval(() => this.#feed.requestProgress(), progressIntervalMs);
-      const timeout = timers.setTimeout(() => resolve(false), waitMs);
+      const timeoutTimer = timers.setTimeout(() => resolve(false), timeoutMs);
       const onAbort = () => resolve(false);
       signal?.addEventListener('abort', onAbort, { once: true });
       cleanUp = () => {
         progressTimer.cancel();
-        timeout.cancel();
+        timeoutTimer.cancel();
         signal?.removeEventListener('abort', onAbort);
         this.#waiters = this.#waiters.filter((other) => other !== waiter);
         if (this.#waiters.length === 0) this.#feed.waitingListeners.delete(this.#cache);

@@ -61,7 +61,7 @@ export interface PageOptions {
 export interface Listing {
   readonly objects: readonly StoredObject[];
   /** Keys whose values cannot be decoded. */
-  readonly undecodable: readonly string[];
+  readonly undecodableKeys: readonly string[];
   readonly revision: number;
   /** The objects beyond the limit. */
   readonly remaining?: { readonly after: string; readonly count: number };
@@ -89,7 +89,7 @@ export class Storage {
   readonly #feed: StoreFeed;
   readonly #caches = new Map<string, WatchCache>();
   readonly #revisionCheck: RevisionCheck;
-  readonly #turns: TurnQueue;
+  readonly #turnQueue: TurnQueue;
   readonly #changeJournal: ChangeJournal;
   /** Called with the time that each consistent read has waited for its cache. */
   readonly #onReadWait: ((ms: number) => void) | undefined;
@@ -109,7 +109,7 @@ export class Storage {
     this.#world = world;
     this.kubernetesVersion = world.kubernetesVersion;
     this.#log = log;
-    this.#turns = new TurnQueue(world);
+    this.#turnQueue = new TurnQueue(world);
     this.#feed = new StoreFeed(world, store, log);
     // Reading a key that does not exist is linearizable and cheap.
     const key = bytesOf(internalPrefix);
@@ -133,7 +133,7 @@ export class Storage {
    * get 410 and have to list again.
    */
   async loadRemainingKinds(): Promise<void> {
-    const turn = this.beginWork();
+    const yieldToEventLoop = this.beginWork();
     for (const kind of [...kindsReadByServer, ...kindsOf(this)]) {
       if (this.#stopped) return;
       try {
@@ -142,7 +142,7 @@ export class Storage {
         // The wait failed, but the cache keeps loading in the background. Continue with the next kind.
         if (!(error instanceof ApiError)) throw error;
       }
-      await turn();
+      await yieldToEventLoop();
     }
   }
 
@@ -201,7 +201,7 @@ export class Storage {
 
   /** Begins long work. The caller awaits the returned function between steps, to let other requests run. */
   beginWork(): () => Promise<void> {
-    return this.#turns.registerTask();
+    return this.#turnQueue.registerTask();
   }
 
   get ready(): boolean {
@@ -309,18 +309,18 @@ export class Storage {
     if (cachedObjects !== undefined) {
       // The cache may still know a compacted revision. This cheap read makes the store reject it.
       await withStatusErrors(this.store.range({ key: bytesOf(internalPrefix), revision }));
-      return { objects: cachedObjects, undecodable: [], revision };
+      return { objects: cachedObjects, undecodableKeys: [], revision };
     }
     const prefix = collectionPrefix(kind, namespace === '' ? undefined : namespace);
     const key = after === '' ? prefix : bytesOf(`${after}\0`);
     const request = { key, rangeEnd: prefixEnd(prefix), revision, limit };
     const { kvs, more, count } = await withStatusErrors(readRangePage(this.store, request));
-    const pace = new TimeSlice({ turn: this.beginWork(), monotonicMs: () => this.monotonicMs() });
+    const pace = new TimeSlice({ yieldToEventLoop: this.beginWork(), monotonicMs: () => this.monotonicMs() });
     const { objects, undecodable } = await decodeAll(kind, await convertValues(kind, kvs), pace);
     const last = kvs.at(-1);
     return {
       objects,
-      undecodable: undecodable.map((error) => error.key),
+      undecodableKeys: undecodable.map((error) => error.key),
       revision,
       ...(more && last !== undefined ? { remaining: { after: textOf(last.key), count: count - kvs.length } } : {}),
     };
@@ -379,11 +379,11 @@ export class Storage {
     const expectedRevision = before === undefined ? 0 : revisionOf(before);
     const skipsPruning =
       kind.custom !== undefined && before !== undefined && (await this.#isUnpruned(kind, before));
-    const stored = kind.custom === undefined || skipsPruning ? object : await convertToStored(kind, object);
+    const objectToStore = kind.custom === undefined || skipsPruning ? object : await convertToStored(kind, object);
     const keyText = objectKeyText(kind, object.metadata.namespace ?? '', object.metadata.name);
-    const written = new WrittenValue(storedText(kind, stored, !skipsPruning));
-    const [key, value] = [Buffer.from(keyText), written.bytes];
-    if (isStoredAsServed(kind)) this.#caches.get(kind.schema)?.ownWrites.add(keyText, written);
+    const writtenValue = new WrittenValue(storedText(kind, objectToStore, !skipsPruning));
+    const [key, value] = [Buffer.from(keyText), writtenValue.bytes];
+    if (isStoredAsServed(kind)) this.#caches.get(kind.schema)?.ownWrites.add(keyText, writtenValue);
     const { revision, timeMs } = await this.#execute(
       { type: 'put', key, value },
       expectedRevision,
@@ -405,10 +405,10 @@ export class Storage {
     );
     this.#changeJournal.add({ kind, scope: options.scope, revision, timeMs, before, object, value });
     // Respond with the object as a GET would return it: converted back, and with a defaulted status.
-    if (stored !== object || (kind.custom !== undefined && kind.hasStatus && object.status === undefined))
+    if (objectToStore !== object || (kind.custom !== undefined && kind.hasStatus && object.status === undefined))
       return readBack(kind, value, revision);
     const result = withRevision(object, revision);
-    if (isStoredAsServed(kind)) rememberWritten(result, written, revision);
+    if (isStoredAsServed(kind)) rememberWritten(result, writtenValue, revision);
     return result;
   }
 
@@ -429,16 +429,16 @@ export class Storage {
     let mayBeApplied = false;
     let timeMs = 0;
     for (let attempt = 1; ; attempt += 1) {
-      const sentMs = this.#changeJournal.nowMs();
+      const sentAtMs = this.#changeJournal.nowMs();
       let conditionFailed = false;
       try {
         const { succeeded, header } = await this.store.txn({ compare, success, failure: [] }, { trace });
-        if (succeeded) return { revision: header.revision, timeMs: sentMs };
+        if (succeeded) return { revision: header.revision, timeMs: sentAtMs };
         conditionFailed = true;
       } catch (error) {
         if (!hasUnknownOutcome(error) || attempt >= writeAttemptsMax) throw asStatus(error);
         mayBeApplied = true;
-        timeMs = sentMs;
+        timeMs = sentAtMs;
       }
       const revision = mayBeApplied ? await findAppliedRevision() : undefined;
       if (revision !== undefined) return { revision, timeMs };

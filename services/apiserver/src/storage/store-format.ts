@@ -1,4 +1,4 @@
-import { downgradeErrorText, kubernetesMinorInRecord, storeRecord } from '@kubelab/api';
+import { downgradeErrorText, kubernetesMinorInRecord, encodeFormatRecord } from '@kubelab/api';
 import type { Store } from '@kubelab/store';
 import { bytesOf, internalPrefix } from './keys.js';
 
@@ -15,14 +15,14 @@ export class DowngradeError extends Error {}
 export async function ensureStoreFormat(store: Store, serverMinor: number, recordRevision = 0): Promise<boolean> {
   const { succeeded, responses } = await store.txn({
     compare: [{ key, target: 'modRevision', result: 'equal', number: recordRevision }],
-    success: [{ type: 'put', key, value: bytesOf(storeRecord(serverMinor)) }],
+    success: [{ type: 'put', key, value: bytesOf(encodeFormatRecord(serverMinor)) }],
     failure: [{ type: 'range', key }],
   });
   const [response] = responses;
   const record = response?.type === 'range' ? response.kvs[0] : undefined;
   if (succeeded || record === undefined) return succeeded;
-  const stored = kubernetesMinorInRecord('the store', record.value);
-  const reason = downgradeErrorText({ stored, wanted: serverMinor });
+  const storedMinor = kubernetesMinorInRecord('the store', record.value);
+  const reason = downgradeErrorText({ stored: storedMinor, wanted: serverMinor });
   if (reason !== undefined) throw new DowngradeError(reason);
-  return stored < serverMinor && ensureStoreFormat(store, serverMinor, record.modRevision);
+  return storedMinor < serverMinor && ensureStoreFormat(store, serverMinor, record.modRevision);
 }

@@ -217,7 +217,7 @@ export function servedForm(kind: KindInfo, object: KubeObject): KubeObject {
 }
 
 function parseStoredObject(kind: KindInfo, key: string | Uint8Array, json: Uint8Array): KubeObject {
-  const undecodable = (why: string) => new UndecodableError(typeof key === 'string' ? key : textOf(key), why);
+  const undecodableError = (why: string) => new UndecodableError(typeof key === 'string' ? key : textOf(key), why);
   // Only custom resources and their definitions can contain integers beyond a JavaScript number's precision.
   const parse =
     kind.custom !== undefined || kind.schema.includes('CustomResourceDefinition') ? parseExact : JSON.parse;
@@ -225,9 +225,9 @@ function parseStoredObject(kind: KindInfo, key: string | Uint8Array, json: Uint8
   try {
     value = parse(textOf(json));
   } catch (error) {
-    throw undecodable(messageOf(error));
+    throw undecodableError(messageOf(error));
   }
-  if (!isKubeObject(value)) throw undecodable('it has no apiVersion, kind or metadata');
+  if (!isKubeObject(value)) throw undecodableError('it has no apiVersion, kind or metadata');
   return value;
 }
 

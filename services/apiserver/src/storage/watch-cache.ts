@@ -54,14 +54,14 @@ export class WatchCache implements FeedListener {
   /** This server's writes whose watch events have not arrived yet. */
   readonly ownWrites = new PendingWrites();
   /** Keys with values that cannot be decoded, and the previous object, which watchers still have. */
-  readonly #undecodable = new Map<string, StoredObject | undefined>();
+  readonly #undecodableEntries = new Map<string, StoredObject | undefined>();
   readonly #window = new EventWindow();
-  /** All values from this revision on could be decoded, except those in `#undecodable`. */
+  /** All values from this revision on could be decoded, except those in `#undecodableEntries`. */
   #decodableFrom = 0;
   /** Events that arrive while the state is being read. Undefined once the state is loaded. */
   #eventsDuringLoad: PendingEvent[] | undefined = [];
   /** Events that are being converted by a webhook, or wait for that. */
-  #unconverted: PendingEvent[] = [];
+  #unconvertedEvents: PendingEvent[] = [];
   /** The conversion error that ended the last load. The next use of the cache starts a new load. */
   #conversionError: ApiError | undefined;
   /** True from a conversion error until the cache is loaded again. */
@@ -95,7 +95,7 @@ export class WatchCache implements FeedListener {
   }
 
   get revision(): number {
-    const [next] = this.#unconverted;
+    const [next] = this.#unconvertedEvents;
     if (next !== undefined) return Math.max(this.#revision, next.kv.modRevision - 1);
     return this.#eventsDuringLoad === undefined ? Math.max(this.#revision, this.#feed.revision) : this.#revision;
   }
@@ -141,8 +141,8 @@ export class WatchCache implements FeedListener {
   }
 
   /** Keys of this kind whose values cannot be decoded. all() does not contain them. */
-  get undecodable(): string[] {
-    return [...this.#undecodable.keys()];
+  get undecodableKeys(): string[] {
+    return [...this.#undecodableEntries.keys()];
   }
 
   /**
@@ -167,7 +167,7 @@ export class WatchCache implements FeedListener {
    */
   pageAt(revision: number, namespace: string, after: string): StoredObject[] | undefined {
     const isInWindow = this.#loaded && this.revision >= revision && revision >= this.earliestRevision;
-    if (!isInWindow || this.#undecodable.size > 0) return undefined;
+    if (!isInWindow || this.#undecodableEntries.size > 0) return undefined;
     const scope = namespace === '' ? undefined : namespace;
     const prefix = collectionPrefixText(this.kind, scope);
     return undoEvents(this.#objects.slice(prefix, after), this.#window.eventsAfter(revision), { prefix, after });
@@ -221,7 +221,7 @@ export class WatchCache implements FeedListener {
   reload(): void {
     this.#revision = this.revision;
     this.#eventsDuringLoad = [];
-    this.#unconverted = [];
+    this.#unconvertedEvents = [];
     this.#conversionError = undefined;
     this.#loadCount += 1;
     void this.#load(this.#loadCount);
@@ -245,9 +245,9 @@ export class WatchCache implements FeedListener {
       }
       return;
     }
-    this.#unconverted.push(event);
-    if (this.#unconverted.length > pendingEventsMax) this.reload();
-    else if (this.#unconverted.length === 1) void this.#convertEvents(this.#loadCount);
+    this.#unconvertedEvents.push(event);
+    if (this.#unconvertedEvents.length > pendingEventsMax) this.reload();
+    else if (this.#unconvertedEvents.length === 1) void this.#convertEvents(this.#loadCount);
   }
 
   /**
@@ -256,8 +256,8 @@ export class WatchCache implements FeedListener {
    */
   async #convertEvents(loadNumber: number): Promise<void> {
     const isOutdated = () => this.#stopped || loadNumber !== this.#loadCount;
-    while (this.#unconverted.length > 0) {
-      const events = [...this.#unconverted];
+    while (this.#unconvertedEvents.length > 0) {
+      const events = [...this.#unconvertedEvents];
       const values = await convertValues(
         this.kind,
         events.map(({ kv }) => kv),
@@ -267,7 +267,7 @@ export class WatchCache implements FeedListener {
       });
       if (values === undefined || isOutdated()) return;
       for (const [at, { type, key }] of events.entries()) {
-        this.#unconverted.shift();
+        this.#unconvertedEvents.shift();
         const value = values[at];
         if (value !== undefined) this.#decodeAndApply(type, key, value);
       }
@@ -282,7 +282,7 @@ export class WatchCache implements FeedListener {
     this.#hasConversionFailed = true;
     this.#loaded = false;
     this.#eventsDuringLoad = [];
-    this.#unconverted = [];
+    this.#unconvertedEvents = [];
     this.#waiters.rejectAll(error);
     for (const subscriber of [...this.#subscribers]) subscriber.onClosed?.();
   }
@@ -316,7 +316,7 @@ export class WatchCache implements FeedListener {
 
   #replaceState({ objects, revision }: LoadedState): void {
     this.#objects.clear();
-    this.#undecodable.clear();
+    this.#undecodableEntries.clear();
     for (const decoded of objects) {
       if (decoded instanceof UndecodableError) {
         this.#markUndecodable(decoded, undefined);
@@ -343,7 +343,7 @@ export class WatchCache implements FeedListener {
     // The loaded state was newer than the feed and already contains this event.
     if (kv.modRevision <= this.#revision) return;
     const current = type === 'put' ? tryDecode(this.kind, kv, this.ownWrites.take(key, kv)) : undefined;
-    const previousObject = this.#objects.get(key) ?? this.#undecodable.get(key);
+    const previousObject = this.#objects.get(key) ?? this.#undecodableEntries.get(key);
     if (current instanceof UndecodableError) {
       this.#objects.delete(key);
       this.#markUndecodable(current, previousObject);
@@ -351,7 +351,7 @@ export class WatchCache implements FeedListener {
     }
     // Watchers still have the object from before its value became undecodable. They receive the repair or
     // deletion as a change of that object.
-    if (this.#undecodable.delete(key)) {
+    if (this.#undecodableEntries.delete(key)) {
       this.#decodableFrom = kv.modRevision;
       if (previousObject !== undefined) this.#objects.set(previousObject);
     }
@@ -361,7 +361,7 @@ export class WatchCache implements FeedListener {
   }
 
   #markUndecodable(error: UndecodableError, previousObject: StoredObject | undefined): void {
-    this.#undecodable.set(error.key, previousObject);
+    this.#undecodableEntries.set(error.key, previousObject);
     this.#log.error(
       { resource: this.kind.resource, key: error.key, error },
       'a stored value is not an object and is left out',

@@ -44,7 +44,7 @@ export interface ProxyTarget {
 interface ProxyResponse {
   readonly response: IncomingMessage;
   /** The connection, if the target has upgraded it. */
-  readonly upgraded?: { readonly socket: Duplex; readonly head: Buffer };
+  readonly upgradedConnection?: { readonly socket: Duplex; readonly head: Buffer };
 }
 
 /**
@@ -61,18 +61,18 @@ export async function proxyHttp(world: World, call: ApiCall, target: ProxyTarget
     const why = messageOf(error);
     throw statusErrors.serviceUnavailable(`error trying to reach service: ${why}`);
   }
-  const { response, upgraded } = reply;
-  if (upgraded !== undefined) {
+  const { response, upgradedConnection } = reply;
+  if (upgradedConnection !== undefined) {
     const close = () => {
-      upgraded.socket.destroy();
+      upgradedConnection.socket.destroy();
       target.done();
     };
-    const upgrade = { type: 'connection', head: formatUpgradeHead(response), initialBytes: upgraded.head } as const;
+    const upgrade = { type: 'connection', head: formatUpgradeHead(response), initialBytes: upgradedConnection.head } as const;
     return {
       code: 101,
       headers: {},
       body: new Uint8Array(0),
-      upgrade: { ...upgrade, socket: upgraded.socket, close },
+      upgrade: { ...upgrade, socket: upgradedConnection.socket, close },
     };
   }
   const linkContext = linkContextOf(call, target);
@@ -122,15 +122,15 @@ function htmlDecoder(
   const type = headers['content-type']?.split(';')[0]?.trim().toLowerCase();
   if (type !== 'text/html' || method === 'HEAD') return undefined;
   // pipeline() destroys the decoder with the error, so the reader receives it.
-  const through = (decoder: Duplex) => (response: IncomingMessage) => pipeline(response, decoder, () => {});
+  const decodeWith = (decoder: Duplex) => (response: IncomingMessage) => pipeline(response, decoder, () => {});
   switch (headers['content-encoding']?.toLowerCase() ?? '') {
     case '':
     case 'identity':
       return (response) => response;
     case 'gzip':
-      return through(createGunzip());
+      return decodeWith(createGunzip());
     case 'deflate':
-      return through(createInflate());
+      return decodeWith(createInflate());
     default:
       return undefined;
   }
@@ -199,7 +199,7 @@ function sendRequest(world: World, call: ApiCall, target: ProxyTarget): Promise<
       reject(error);
     });
     request.on('response', (response) => resolve({ response }));
-    request.on('upgrade', (response, socket, head) => resolve({ response, upgraded: { socket, head } }));
+    request.on('upgrade', (response, socket, head) => resolve({ response, upgradedConnection: { socket, head } }));
     if (call.bodyStream === undefined) request.end(call.body);
     else void pipeBody(call.bodyStream, request);
   });

@@ -140,7 +140,7 @@ function negotiationFailure(client: UpgradeRequest): ApiReply {
 }
 
 export function socketTransport(world: World, socket: Duplex, head: Buffer): ByteTransport {
-  const source = async function* (): AsyncGenerator<Uint8Array> {
+  const readChunks = async function* (): AsyncGenerator<Uint8Array> {
     if (head.length > 0) yield head;
     try {
       yield* socket;
@@ -149,7 +149,7 @@ export function socketTransport(world: World, socket: Duplex, head: Buffer): Byt
     }
   };
   return {
-    source: source(),
+    source: readChunks(),
     write: (data) =>
       new Promise((resolve) => {
         if (socket.destroyed || socket.writableEnded) resolve();

@@ -41,7 +41,7 @@ export function streamOverWebSocket(client: UpgradeRequest, response: StreamedRe
     acceptWebSocket(request, socket, head, protocol, (ws) => {
       ws.on('error', () => ws.terminate());
       const send = (bytes: Uint8Array) =>
-        new Promise<void>((sent) => ws.send(toMessage(bytes), { binary }, () => sent()));
+        new Promise<void>((onSent) => ws.send(toMessage(bytes), { binary }, () => onSent()));
       const relay = async () => {
         // An empty message signals that the log has begun (apiserver's wsstream.Reader).
         if (isLog) await send(new Uint8Array(0));

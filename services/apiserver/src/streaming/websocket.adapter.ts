@@ -130,7 +130,7 @@ export async function forwardToKubelet(
 ): Promise<void> {
   for (let offset = 0; offset === 0 || offset < payload.length; offset += chunkBytes) {
     stream.send({ head, payload: payload.subarray(offset, offset + chunkBytes) });
-    if (stream.queuedBytes > chunkBytes) await stream.writable();
+    if (stream.queuedBytes > chunkBytes) await stream.waitUntilWritable();
   }
 }
 
@@ -169,7 +169,7 @@ export function parseBase64Message(raw: RawData): { channel: number; payload: Ui
 /** Returns the content of all binary messages as one stream of bytes, for SPDY within a WebSocket. */
 export function webSocketTransport(ws: WebSocket): ByteTransport {
   const stream = createWebSocketStream(ws);
-  const source = async function* (): AsyncGenerator<Uint8Array> {
+  const readChunks = async function* (): AsyncGenerator<Uint8Array> {
     try {
       yield* stream;
     } catch {
@@ -177,7 +177,7 @@ export function webSocketTransport(ws: WebSocket): ByteTransport {
     }
   };
   return {
-    source: source(),
+    source: readChunks(),
     write: (data) =>
       new Promise((resolve) => {
         if (stream.destroyed || stream.writableEnded) resolve();

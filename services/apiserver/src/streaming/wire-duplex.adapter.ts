@@ -33,9 +33,9 @@ export class WireDuplex extends Duplex {
     }
   }
 
-  override _write(data: Uint8Array, _encoding: string, taken: () => void): void {
+  override _write(data: Uint8Array, _encoding: string, callback: () => void): void {
     this.#stream.send({ head: null, payload: new Uint8Array(data) });
-    void this.#stream.writable().then(() => taken());
+    void this.#stream.waitUntilWritable().then(() => callback());
   }
 
   override _final(done: () => void): void {

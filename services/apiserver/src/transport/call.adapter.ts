@@ -13,7 +13,7 @@ import {
   methodNotAllowedReply,
   readBody,
   recordMessage,
-  unauthorized,
+  unauthorizedReply,
 } from './exchange.adapter.js';
 import { responseContent } from './message-contents.js';
 
@@ -53,8 +53,8 @@ export async function handleRequest(
   const recordResponse = recordRequest(options, requestHead, trace);
   if (user === undefined) {
     if (isMethod(method))
-      await options.auditor?.unauthorized({ method, path, query, search, headers, trace, remoteHost });
-    return recordResponse(unauthorized());
+      await options.auditor?.recordUnauthorized({ method, path, query, search, headers, trace, remoteHost });
+    return recordResponse(unauthorizedReply());
   }
   if (!isMethod(method)) return recordResponse(methodNotAllowedReply());
   const reply = await options.handler({

@@ -31,7 +31,7 @@ const supportedMethods: ReadonlySet<string> = new Set<Method>([
   'OPTIONS',
 ]);
 /** A client that reads nothing from a stream for this time is disconnected. */
-const stalledMs = 30_000;
+const stallTimeoutMs = 30_000;
 /** Upgraded and HTTP/2 connections may be idle, so TCP keep-alive detects clients that have disappeared. */
 export const keepAliveMs = 30_000;
 const gzipBytesMin = 128 * 1024;
@@ -138,10 +138,10 @@ export async function readBody(
   bytesMax: number,
   share: BodyReservation,
 ): Promise<Uint8Array> {
-  const whole = readBufferedBody(request, bytesMax);
-  if (whole !== undefined) {
-    share.take(whole.byteLength);
-    return whole;
+  const bufferedBody = readBufferedBody(request, bytesMax);
+  if (bufferedBody !== undefined) {
+    share.add(bufferedBody.byteLength);
+    return bufferedBody;
   }
   const chunks: Buffer[] = [];
   let rejection: unknown;
@@ -158,7 +158,7 @@ export async function readBody(
       try {
         if (rejection !== undefined) return;
         if (size > bytesMax) throw statusErrors.tooLarge(bytesMax);
-        share.take(chunk.length);
+        share.add(chunk.length);
         chunks.push(chunk);
       } catch (error) {
         rejectBody(error);
@@ -210,8 +210,8 @@ export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Pro
       : { headers: allHeaders, body };
   allHeaders['content-length'] = body.byteLength;
   if (body.byteLength <= gzipBytesMin || !shouldGzip) return { headers: allHeaders, body };
-  const zipped = await compress(body, { level: gzipLevel });
-  return { headers: { ...allHeaders, ...gzipHeaders, 'content-length': zipped.byteLength }, body: zipped };
+  const compressedBody = await compress(body, { level: gzipLevel });
+  return { headers: { ...allHeaders, ...gzipHeaders, 'content-length': compressedBody.byteLength }, body: compressedBody };
 }
 
 /**
@@ -220,7 +220,7 @@ export async function encodeReply(reply: ApiReply, acceptEncoding: unknown): Pro
  */
 export async function writeStreamedBody(
   options: HttpsOptions,
-  to: Writable,
+  destination: Writable,
   { body, finite, setChunkSink, served }: ApiReply & { readonly body: AsyncIterable<StreamChunk> },
   frame = (bytes: Uint8Array) => bytes,
 ): Promise<void> {
@@ -231,17 +231,17 @@ export async function writeStreamedBody(
         { direction: 'send', kind: 'watch event', trace, bytes: bytes.byteLength },
         () => served && watchContent(served.call.path, bytes),
       );
-    return bytes.byteLength === 0 || to.write(frame(bytes));
+    return bytes.byteLength === 0 || destination.write(frame(bytes));
   };
   // Fast path: the producer writes chunks directly as long as they fit into the output buffer.
   setChunkSink?.((chunk) => {
-    if (to.destroyed || to.writableLength + chunk.bytes.byteLength >= to.writableHighWaterMark) return false;
+    if (destination.destroyed || destination.writableLength + chunk.bytes.byteLength >= destination.writableHighWaterMark) return false;
     write(chunk);
     return true;
   });
   for await (const chunk of body) {
-    if (to.destroyed) break;
-    if (!write(chunk)) await waitForDrain(options.world, to);
+    if (destination.destroyed) break;
+    if (!write(chunk)) await waitForDrain(options.world, destination);
   }
 }
 
@@ -257,12 +257,12 @@ function waitForDrain({ timers }: World, stream: Writable): Promise<void> {
       // Without an error, HTTP/2 clients would take the part that they received for the whole body.
       stream.destroy(new Error('the client has stopped reading'));
       settle();
-    }, stalledMs);
+    }, stallTimeoutMs);
     stream.on('drain', settle).on('close', settle).on('error', settle);
   });
 }
 
-export function unauthorized(): ApiReply {
+export function unauthorizedReply(): ApiReply {
   return statusReply(statusErrors.unauthorized().status, 401);
 }
 

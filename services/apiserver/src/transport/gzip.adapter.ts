@@ -4,10 +4,10 @@ import type { StreamChunk } from '../request/contract.js';
 
 /** Compresses a streamed body piece by piece, so that the whole body is never in memory. */
 export async function* gzipStream(body: AsyncIterable<StreamChunk>, level: number): AsyncGenerator<StreamChunk> {
-  const zip = createGzip({ level });
+  const compressor = createGzip({ level });
   // The callback can ignore errors, because the loop below throws them.
-  pipeline(Readable.from(bytesOf(body)), zip, () => {});
-  for await (const bytes of zip) yield { bytes, trace: undefined };
+  pipeline(Readable.from(bytesOf(body)), compressor, () => {});
+  for await (const bytes of compressor) yield { bytes, trace: undefined };
 }
 
 async function* bytesOf(body: AsyncIterable<StreamChunk>): AsyncGenerator<Uint8Array> {

@@ -10,7 +10,7 @@ import type { TLSSocket } from 'node:tls';
 import type { RequestBatcher } from '../request/cohorts.js';
 import type { ApiReply } from '../request/contract.js';
 import { discardBody } from '../request/gather.js';
-import { hopByHopHeaders, type ReceivedHeaders, utf8Header } from '../request/headers.js';
+import { hopByHopHeaders, type ReceivedHeaders, decodeUtf8Header } from '../request/headers.js';
 import { handleRequest } from './call.adapter.js';
 import {
   encodeReply,
@@ -36,7 +36,7 @@ const idleTimeoutMs = 60_000;
  */
 const sessionMegabytesMax = 1_000;
 /** Time for which a client may continue sending an unread body after it has received the response. */
-const unreadBodyMs = 30_000;
+const unreadBodyTimeoutMs = 30_000;
 
 export interface Http2Server {
   /** Tells clients to send further requests elsewhere (GOAWAY). Connections close after their responses. */
@@ -85,11 +85,11 @@ export function serveHttp2(
       stream.destroy(new Error('the response is incomplete'));
     });
   });
-  const serveHttp1 = server.listeners('secureConnection');
+  const http1Listeners = server.listeners('secureConnection');
   server.removeAllListeners('secureConnection');
   server.on('secureConnection', (socket: TLSSocket) => {
     if (socket.alpnProtocol !== 'h2') {
-      for (const serve of serveHttp1) serve.call(server, socket);
+      for (const serve of http1Listeners) serve.call(server, socket);
       return;
     }
     socket.setKeepAlive(true, keepAliveMs);
@@ -142,7 +142,7 @@ async function serve(
   // The client gets INTERNAL_ERROR. Unlike REFUSED_STREAM, it leaves open whether the request was applied.
   if (response.lost === true) return void stream.destroy(new Error('a fault has lost the answer'));
   const onEnd = request.streams.add(abortController, response, target.query);
-  await send(options, stream, request, response).finally(onEnd);
+  await sendReply(options, stream, request, response).finally(onEnd);
   hasResponse = true;
 }
 
@@ -153,7 +153,7 @@ function sanitizeHeaders({ headers, rawHeaders }: Http2Request): ReceivedHeaders
   for (const [name, value] of Object.entries(otherHeaders)) {
     if (name.startsWith(':')) continue;
     const isValue = (_: string, index: number) => index % 2 === 1 && rawHeaders[index - 1] === name;
-    safeHeaders[name] = name.startsWith('impersonate-') ? rawHeaders.filter(isValue).map(utf8Header) : value;
+    safeHeaders[name] = name.startsWith('impersonate-') ? rawHeaders.filter(isValue).map(decodeUtf8Header) : value;
   }
   return safeHeaders;
 }
@@ -166,7 +166,7 @@ function joinHeaderValues(name: string, value: string | string[] | number): stri
   return Array.isArray(value) && name !== 'set-cookie' ? value.join(', ') : value;
 }
 
-async function send(
+async function sendReply(
   options: HttpsOptions,
   stream: ServerHttp2Stream,
   { headers: { ':method': method, 'accept-encoding': encodings } }: Http2Request,
@@ -192,6 +192,6 @@ async function send(
   // Drain the request body. Otherwise, a client that has not sent its whole body keeps the stream open.
   stream.resume();
   if (stream.readableEnded || stream.destroyed) return;
-  const timer = options.world.timers.setTimeout(() => stream.close(), unreadBodyMs);
+  const timer = options.world.timers.setTimeout(() => stream.close(), unreadBodyTimeoutMs);
   stream.on('close', () => timer.cancel());
 }

@@ -14,7 +14,7 @@ import { codeOf } from '@kubelab/world/helpers';
 import { RequestBatcher } from '../request/cohorts.js';
 import type { ApiReply } from '../request/contract.js';
 import { discardBody } from '../request/gather.js';
-import { type ReceivedHeaders, utf8Header } from '../request/headers.js';
+import { type ReceivedHeaders, decodeUtf8Header } from '../request/headers.js';
 import { serveUpgrade, type UpgradeRequest, upgradeProtocol } from '../streaming/upgrade.adapter.js';
 import { offeredProtocols } from '../streaming/websocket.adapter.js';
 import { isWebSocketStream, streamOverWebSocket } from '../streaming/websocket-messages.adapter.js';
@@ -65,7 +65,7 @@ export async function serveHttps(
   const batcher = new RequestBatcher(options.world.timers);
   const http2 = serveHttp2(server, options, { headerBytesMax, streams, batcher });
   // The server no longer tracks connections after their upgrade, so they are closed separately.
-  const upgraded = new Set<Duplex>();
+  const upgradedSockets = new Set<Duplex>();
   const upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> | undefined => {
     // Until the upgrade, the connection is served like any other request.
     const response = new ServerResponse(request);
@@ -77,8 +77,8 @@ export async function serveHttps(
     response.shouldKeepAlive = false;
     response.on('finish', () => socket.end());
     socket.setKeepAlive(true, keepAliveMs);
-    upgraded.add(socket);
-    socket.on('close', () => upgraded.delete(socket));
+    upgradedSockets.add(socket);
+    socket.on('close', () => upgradedSockets.delete(socket));
     const upgradeRequest = { request, socket, head, protocol: upgradeProtocol(request) };
     return serve(options, { request, response, streams, batcher }, upgradeRequest);
   };
@@ -98,7 +98,7 @@ export async function serveHttps(
   return {
     address: { host: address.host, port },
     close: async () => {
-      for (const socket of upgraded) socket.destroy();
+      for (const socket of upgradedSockets) socket.destroy();
       const serverClosed = new Promise<void>((resolve) => server.close(() => resolve()));
       streams.abortAll();
       http2.drain();
@@ -172,13 +172,13 @@ async function serve(
   }
   if (upgradeRequest === undefined || reply.upgrade === undefined) {
     const onEnd = streams.add(abortController, reply, target.query);
-    return send(options, request, response, reply).finally(onEnd);
+    return sendReply(options, request, response, reply).finally(onEnd);
   }
   if (upgradeRequest.socket instanceof TLSSocket) response.detachSocket(upgradeRequest.socket);
   const errorReply = await serveUpgrade(options.world, upgradeRequest, reply.upgrade);
   if (errorReply === undefined) return;
   if (upgradeRequest.socket instanceof TLSSocket) response.assignSocket(upgradeRequest.socket);
-  return send(options, request, response, errorReply);
+  return sendReply(options, request, response, errorReply);
 }
 
 /** Removes the client's token. Each value of the Impersonate-* headers is kept separately. */
@@ -191,7 +191,7 @@ function sanitizeHeaders(request: IncomingMessage): ReceivedHeaders {
   if (impersonationNames.length === 0) return safeHeaders;
   // Read only if needed, because Node.js computes this property at the first access.
   const { headersDistinct } = request;
-  const impersonationHeaders = impersonationNames.map((name) => [name, headersDistinct[name]?.map(utf8Header)] as const);
+  const impersonationHeaders = impersonationNames.map((name) => [name, headersDistinct[name]?.map(decodeUtf8Header)] as const);
   return { ...safeHeaders, ...Object.fromEntries(impersonationHeaders) };
 }
 
@@ -200,7 +200,7 @@ function hasBody({ headers }: IncomingMessage): boolean {
   return headers['transfer-encoding'] !== undefined || !['0', undefined].includes(headers['content-length']);
 }
 
-async function send(
+async function sendReply(
   options: HttpsOptions,
   request: IncomingMessage,
   response: ServerResponse,
@@ -223,7 +223,7 @@ async function send(
   if (isChunked) useManualChunking(response);
   // Write to the socket directly: a ServerResponse holds its writes back until the next tick, so no watcher
   // would get an event before it is queued for all of them. A pipelined response has no socket yet.
-  const to = (isChunked ? response.socket : undefined) ?? response;
-  await writeStreamedBody(options, to, { ...reply, body }, isChunked ? encodeChunk : undefined);
+  const destination = (isChunked ? response.socket : undefined) ?? response;
+  await writeStreamedBody(options, destination, { ...reply, body }, isChunked ? encodeChunk : undefined);
   response.end(isChunked ? lastChunk : undefined);
 }

@@ -28,6 +28,6 @@ export async function relayCommand(client: WireStream, { code, body, upgrade }: 
 async function copyMessages(from: WireStream, to: WireStream): Promise<void> {
   for await (const { head, payload } of from) {
     if (!to.send({ head, payload })) return;
-    await to.writable();
+    await to.waitUntilWritable();
   }
 }

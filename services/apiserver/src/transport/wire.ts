@@ -17,7 +17,7 @@ import { toCallHeaders } from '../request/headers.js';
 import type { Method, Query } from '../request/request-info.js';
 import { deriveTraceContext, type TraceDependencies } from '../request/request-span.js';
 import type { UserInfo } from '../request/scope.js';
-import { unauthorized } from './exchange.adapter.js';
+import { unauthorizedReply } from './exchange.adapter.js';
 import { wireMessageContent, type WireResponse } from './message-contents.js';
 import { relayCommand, assertExecOrAttachPath } from './wire-command.js';
 
@@ -28,20 +28,20 @@ const supportedMethods: readonly Method[] = ['GET', 'HEAD', 'POST', 'PUT', 'PATC
  * The connection's client certificate identifies the user. A request with an Authorization header comes from
  * a program that the component runs, and is authenticated by its token instead.
  */
-export function wireService(
+export function createWireService(
   options: TraceDependencies & { readonly auditor?: Auditor | undefined },
   handleAuthenticated: ApiHandler,
   authenticate: (credentials: Credentials) => Promise<UserInfo | undefined>,
 ): WireService {
-  const withToken = async (call: ApiCall): Promise<ApiReply> => {
+  const handleWithToken = async (call: ApiCall): Promise<ApiReply> => {
     const { authorization = '', ...headers } = call.headers;
     const user = await authenticate({ certificate: undefined, authorization });
     if (user !== undefined) return handleAuthenticated({ ...call, headers, user });
-    await options.auditor?.unauthorized(call);
-    return unauthorized();
+    await options.auditor?.recordUnauthorized(call);
+    return unauthorizedReply();
   };
   const handler: ApiHandler = (call) =>
-    call.headers.authorization === undefined ? handleAuthenticated(call) : withToken(call);
+    call.headers.authorization === undefined ? handleAuthenticated(call) : handleWithToken(call);
   return {
     describe: describeApiMessage,
     reveal: wireMessageContent,
@@ -104,7 +104,7 @@ async function sendBody(
 ): Promise<void> {
   for await (const { bytes, trace } of body) {
     if (!stream.send({ head: null, payload: bytes }, { trace })) return;
-    await stream.writable();
+    await stream.waitUntilWritable();
   }
 }
 

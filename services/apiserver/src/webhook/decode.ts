@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 
 /** The fields of a webhook's response with their Go types, by struct. `V` stands for the review's version. */
-const structs: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+const goStructs: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'V.AdmissionReview': { response: 'V.AdmissionResponse' },
   'V.AdmissionResponse': {
     uid: 'types.UID',
@@ -46,7 +46,7 @@ const structs: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'v1.StatusCause': { reason: 'v1.CauseType', message: 'string', field: 'string' },
 };
 
-const typeMeta =
+const typeMetaGoType =
   'struct { APIVersion string "json:\\"apiVersion,omitempty\\""; Kind string "json:\\"kind,omitempty\\"" }';
 
 export interface ReviewType {
@@ -57,7 +57,7 @@ export interface ReviewType {
 
 export interface DecodedReview {
   /** Set if the response lacks its apiVersion or kind, which only v1beta1 may leave out. */
-  readonly typeFault: string | undefined;
+  readonly typeMetaError: string | undefined;
   /** Has only known fields, with the right types and without nulls. */
   readonly response: JsonObject | undefined;
 }
@@ -79,7 +79,7 @@ export function decodeReview(text: string, { group, version, kind }: ReviewType)
   const { response } = decodeStruct(body, `V.${kind}`, { version, struct: '', path: '' });
   const hasRequiredTypeMeta = version !== 'v1' || (body.apiVersion && body.kind);
   return {
-    typeFault: hasRequiredTypeMeta
+    typeMetaError: hasRequiredTypeMeta
       ? undefined
       : `expected webhook response of ${apiVersion}, Kind=${kind}, got ${body.apiVersion || '/'}, Kind=${body.kind ?? ''}`,
     response: isObject(response) ? response : undefined,
@@ -96,7 +96,7 @@ function parseBody(text: string): JsonObject {
     body = text; // Kubernetes tries YAML, in which most texts are a string.
   }
   if (isObject(body)) return body;
-  throw parseError(`json: cannot unmarshal ${jsonTypeOf(body)} into Go value of type ${typeMeta}`);
+  throw parseError(`json: cannot unmarshal ${jsonTypeOf(body)} into Go value of type ${typeMetaGoType}`);
 }
 
 interface FieldLocation {
@@ -108,7 +108,7 @@ interface FieldLocation {
 function decodeStruct(value: JsonObject, type: string, { version, path }: FieldLocation): JsonObject {
   const struct = type.slice(type.indexOf('.') + 1);
   const decodedFields: JsonObject = {};
-  for (const [name, fieldType] of Object.entries(structs[type] ?? {}))
+  for (const [name, fieldType] of Object.entries(goStructs[type] ?? {}))
     if (value[name] !== undefined && value[name] !== null)
       decodedFields[name] = decodeValue(value[name], fieldType, { version, struct, path: `${path}.${name}` });
   return decodedFields;
@@ -122,7 +122,7 @@ function decodeValue(value: unknown, type: string, location: FieldLocation): unk
     const field = `${location.struct}${location.path} of type ${type.replace(/^V/, location.version)}`;
     throw new Error(`json: cannot unmarshal ${jsonTypeOf(value)} into Go struct field ${field}`);
   }
-  if (isObject(value)) return type in structs ? decodeStruct(value, type, location) : value;
+  if (isObject(value)) return type in goStructs ? decodeStruct(value, type, location) : value;
   if (!Array.isArray(value)) return value;
   const items = value.filter((item) => item !== null).map((item) => decodeValue(item, type.slice(2), location));
   return type === '[]uint8' ? Buffer.from(items.map(Number)).toString() : items;
@@ -130,7 +130,7 @@ function decodeValue(value: unknown, type: string, location: FieldLocation): unk
 
 function jsonTypeOfGoType(type: string): string {
   if (type.startsWith('[]')) return 'array';
-  if (type.startsWith('map') || type in structs) return 'object';
+  if (type.startsWith('map') || type in goStructs) return 'object';
   if (type === 'int32' || type === 'uint8') return 'number';
   return type === 'bool' ? type : 'string';
 }

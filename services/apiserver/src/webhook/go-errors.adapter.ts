@@ -89,18 +89,18 @@ function chainError(code: string, leaf: X509Certificate, caPem = ''): string {
   if (code === 'INVALID_PURPOSE') return 'certificate specifies an incompatible key usage';
   if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID')
     return 'certificate has expired or is not yet valid';
-  const unknown = 'certificate signed by unknown authority';
+  const unknownAuthorityText = 'certificate signed by unknown authority';
   const candidateCa = parseCertificates(caPem).find(({ subject }) => subject === leaf.issuer);
-  if (candidateCa === undefined) return unknown;
-  const wrongKey =
+  if (candidateCa === undefined) return unknownAuthorityText;
+  const wrongKeyText =
     candidateCa.publicKey.asymmetricKeyType === 'rsa'
       ? 'crypto/rsa: verification error'
       : 'x509: ECDSA verification failure';
   const reason = candidateCa.ca
-    ? wrongKey
+    ? wrongKeyText
     : 'x509: invalid signature: parent certificate cannot sign this kind of certificate';
   const name = /^CN=(.*)/m.exec(candidateCa.subject)?.[1] ?? '';
-  return `${unknown} (possibly because of "${reason}" while trying to verify candidate authority certificate "${name}")`;
+  return `${unknownAuthorityText} (possibly because of "${reason}" while trying to verify candidate authority certificate "${name}")`;
 }
 
 function parseCertificates(pem: string): X509Certificate[] {

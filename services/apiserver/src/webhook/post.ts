@@ -89,10 +89,10 @@ async function resolveService(
   if (clusterIP === 'None') throw new Error('cannot route to service with ClusterIP "None"');
   if (!ports.some((servicePort) => servicePort.port === port))
     throw new Error(`no service port ${port} found for service "${name}"`);
-  const versions = (await lookup.list(endpointSliceKind, namespace))
+  const sliceVersions = (await lookup.list(endpointSliceKind, namespace))
     .filter(({ metadata }) => metadata.labels?.['kubernetes.io/service-name'] === name)
     .map(({ metadata }) => metadata.resourceVersion);
-  return { connectTo: { host: clusterIP, port }, endpointsVersion: versions.join() };
+  return { connectTo: { host: clusterIP, port }, endpointsVersion: sliceVersions.join() };
 }
 
 /** The messages of client-go for error responses. */

@@ -77,7 +77,7 @@ export class WebhookConnections {
     for (const pool of this.#pools)
       if (pool.expiresAtMs < nowMs || this.#pools.size > poolsMax) this.#closePool(pool);
       else if (pool.serverKey === serverKey && pool.target.caPem === target.caPem) return pool;
-    const secureContext = secureContextOf(target);
+    const secureContext = buildSecureContext(target);
     const pool = {
       agent: new DialingAgent(() => dialTls(this.#openConnection, url, target, secureContext)),
       target,
@@ -94,7 +94,7 @@ export class WebhookConnections {
   }
 }
 
-function secureContextOf({ caPem }: WebhookTarget): SecureContext {
+function buildSecureContext({ caPem }: WebhookTarget): SecureContext {
   return createSecureContext({
     // As in Go, any certificate of the bundle is a trust anchor, even the webhook's serving certificate.
     ...(caPem === undefined ? {} : { ca: caPem, allowPartialTrustChain: true }),

@@ -1,8 +1,8 @@
 import t from 'tap';
-import { commonNameAttribute, encodeInAllStringTypes, organizationAttribute, createCsr, tlv } from '../auth/certificate-requests.js';
+import { commonNameAttribute, encodeInAllStringTypes, organizationAttribute, createCsr, encodeTlv } from '../auth/certificate-requests.js';
 import { type ApiResult, eventually, startReadyServer } from '../harness.js';
 
-const v1 = '/api/v1/namespaces/default';
+const defaultNamespacePath = '/api/v1/namespaces/default';
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const makeContainer = (overrides: object = {}) => ({ name: 'c', image: 'i:1', ...overrides });
 const makePod = (name: string, spec: object = {}, containerFields: object = {}) => ({
@@ -28,9 +28,9 @@ t.test('admission', async (t) => {
   };
 
   t.test('a new cluster has the default classes, service accounts and flow control objects', async (t) => {
-    const scheduling = '/apis/scheduling.k8s.io/v1/priorityclasses';
-    t.equal((await call('GET', `${scheduling}/system-node-critical`)).at('value'), 2_000_001_000);
-    t.equal((await call('GET', `${v1}/serviceaccounts/default`)).code, 200);
+    const priorityClassesPath = '/apis/scheduling.k8s.io/v1/priorityclasses';
+    t.equal((await call('GET', `${priorityClassesPath}/system-node-critical`)).at('value'), 2_000_001_000);
+    t.equal((await call('GET', `${defaultNamespacePath}/serviceaccounts/default`)).code, 200);
     const flowControlPath = '/apis/flowcontrol.apiserver.k8s.io/v1';
     await eventually('flow schemas', async () => {
       const { json } = await call('GET', `${flowControlPath}/flowschemas`);
@@ -96,7 +96,7 @@ t.test('admission', async (t) => {
     );
     const annotations = { 'kubernetes.io/enforce-mountable-secrets': 'true' };
     const metadata = { name: 'puller', annotations };
-    await create(`${v1}/serviceaccounts`, {
+    await create(`${defaultNamespacePath}/serviceaccounts`, {
       metadata,
       imagePullSecrets: [{ name: 'key' }],
       secrets: [{ name: 's' }],
@@ -109,10 +109,10 @@ t.test('admission', async (t) => {
     t.match(createResponse.at('spec.containers.0.volumeMounts'), [
       { name, mountPath: '/var/run/secrets/kubernetes.io/serviceaccount', readOnly: true },
     ]);
-    const withoutToken = await call('POST', podsPath(), {
+    const tokenlessPod = await call('POST', podsPath(), {
       body: makePod('silent', { automountServiceAccountToken: false }),
     });
-    t.equal(withoutToken.at('spec.volumes'), undefined);
+    t.equal(tokenlessPod.at('spec.volumes'), undefined);
     const volumes = [{ name: 'v', secret: { secretName: 'other' } }];
     t.match(
       codeAndMessage(
@@ -154,21 +154,21 @@ t.test('admission', async (t) => {
   });
 
   t.test('admission applies StorageClasses, IngressClasses and RuntimeClasses', async (t) => {
-    const storage = '/apis/storage.k8s.io/v1/storageclasses';
-    const standardClass = await call('GET', `${storage}/standard`);
+    const storageClassesPath = '/apis/storage.k8s.io/v1/storageclasses';
+    const standardClass = await call('GET', `${storageClassesPath}/standard`);
     t.strictSame(standardClass.at('metadata.annotations'), {
       'storageclass.kubernetes.io/is-default-class': 'true',
     });
     t.equal(standardClass.at('provisioner'), 'kubelab.dev/local', 'a new cluster has a default class');
-    await call('DELETE', `${storage}/standard`);
+    await call('DELETE', `${storageClassesPath}/standard`);
     const defaultAnnotation = (group: string) => ({ [`${group}.kubernetes.io/is-default-class`]: 'true' });
-    await create(storage, {
+    await create(storageClassesPath, {
       metadata: { name: 'std', annotations: defaultAnnotation('storageclass') },
       provisioner: 'p',
       allowVolumeExpansion: true,
     });
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
-    const claimsPath = `${v1}/persistentvolumeclaims`;
+    const claimsPath = `${defaultNamespacePath}/persistentvolumeclaims`;
     await eventually('the default class', async () => {
       const response = await call('POST', claimsPath, { body: { metadata: { name: 'x' }, spec }, query: dryRun });
       return response.at('spec.storageClassName') === 'std';
@@ -228,8 +228,8 @@ t.test('admission', async (t) => {
       codeAndMessage(await call('POST', podsPath('strict'), { body: makePod('x', { runtimeClassName: 'process' }) })),
       '403 pods "x" is forbidden: violates PodSecurity "baseline:latest": host process (pod must not use the RuntimeClass "process", which runs it as a process of the node)',
     );
-    const warned = await call('POST', podsPath('strict'), { body: makePod('y') });
-    t.equal(warned.code, 201);
+    const warnedResponse = await call('POST', podsPath('strict'), { body: makePod('y') });
+    t.equal(warnedResponse.code, 201);
     const warning = [
       'would violate PodSecurity "restricted:latest": allowPrivilegeEscalation != false',
       '(container "c" must set securityContext.allowPrivilegeEscalation=false), unrestricted capabilities',
@@ -237,7 +237,7 @@ t.test('admission', async (t) => {
       '(pod or container "c" must set securityContext.runAsNonRoot=true), seccompProfile',
       '(pod or container "c" must set securityContext.seccompProfile.type to "RuntimeDefault" or "Localhost")',
     ].join(' ');
-    t.equal(warned.headers.warning, `299 - ${JSON.stringify(warning)}`);
+    t.equal(warnedResponse.headers.warning, `299 - ${JSON.stringify(warning)}`);
     const template = { metadata: { labels: { a: 'b' } }, spec: { containers: [makeContainer()] } };
     const deployment = { metadata: { name: 'd' }, spec: { selector: { matchLabels: { a: 'b' } }, template } };
     const createResponse = await call('POST', '/apis/apps/v1/namespaces/strict/deployments', { body: deployment });
@@ -264,7 +264,7 @@ t.test('admission', async (t) => {
 
   t.test('client certificate requests for privileged groups and component names are refused', async (t) => {
     const path = '/apis/certificates.k8s.io/v1/certificatesigningrequests';
-    const sendRequest = async (request: string, signer = 'kube-apiserver-client') => {
+    const submitCsr = async (request: string, signer = 'kube-apiserver-client') => {
       const spec = { request: Buffer.from(request).toString('base64'), usages: ['client auth'] };
       const body = {
         metadata: { generateName: 'x' },
@@ -276,9 +276,9 @@ t.test('admission', async (t) => {
       /^403 .* is forbidden: use of kubernetes.io\/kube-apiserver-client signer with (\S+) group is not allowed$/;
     const mastersGroup = 'system:masters';
     for (const [type, name] of Object.entries(encodeInAllStringTypes(mastersGroup)))
-      t.equal(rejectedGroupPattern.exec(await sendRequest(createCsr([[organizationAttribute(name)]]).pem))?.[1], mastersGroup, type);
+      t.equal(rejectedGroupPattern.exec(await submitCsr(createCsr([[organizationAttribute(name)]]).pem))?.[1], mastersGroup, type);
     // 0x0c is the DER tag of a UTF8String.
-    const groupAttribute = (name: string) => organizationAttribute(tlv(0x0c, Buffer.from(name)));
+    const groupAttribute = (name: string) => organizationAttribute(encodeTlv(0x0c, Buffer.from(name)));
     for (const [subject, expected] of [
       [[[groupAttribute('a')], [groupAttribute(mastersGroup)]], mastersGroup],
       [[[groupAttribute('a'), groupAttribute(mastersGroup)]], mastersGroup],
@@ -287,7 +287,7 @@ t.test('admission', async (t) => {
       [[[groupAttribute('developers')], [groupAttribute('system:masters,x')]], undefined],
       [[], undefined],
     ] as const)
-      t.equal(rejectedGroupPattern.exec(await sendRequest(createCsr(subject).pem))?.[1], expected);
+      t.equal(rejectedGroupPattern.exec(await submitCsr(createCsr(subject).pem))?.[1], expected);
     for (const [name, expected] of [
       ['dashboard-0', /^403 .* with the user name dashboard-0 is not allowed$/],
       ['apiserver-0', /^403 .* with the user name apiserver-0 is not allowed$/],
@@ -295,13 +295,13 @@ t.test('admission', async (t) => {
       ['kubelab:history', /^403 .* with the user name kubelab:history is not allowed$/],
       ['dashboard-user', /^(?!403)/],
     ] as const)
-      t.match(await sendRequest(createCsr([[groupAttribute('developers')], [commonNameAttribute(name)]]).pem), expected);
+      t.match(await submitCsr(createCsr([[groupAttribute('developers')], [commonNameAttribute(name)]]).pem), expected);
     const malformedPem = '-----BEGIN CERTIFICATE REQUEST-----\nAA==\n-----END CERTIFICATE REQUEST-----\n';
-    t.match(await sendRequest(malformedPem), /^422 .* cannot read the certificate request/);
+    t.match(await submitCsr(malformedPem), /^422 .* cannot read the certificate request/);
     // 0x1a is the DER tag of a VisibleString, which is not accepted in a subject.
-    const unreadable = createCsr([[organizationAttribute(tlv(0x1a, Buffer.from(mastersGroup)))]]).pem;
-    t.match(await sendRequest(unreadable), /^403 .* is forbidden: failed to parse CSR$/);
-    const kubeletResult = await sendRequest(
+    const unreadablePem = createCsr([[organizationAttribute(encodeTlv(0x1a, Buffer.from(mastersGroup)))]]).pem;
+    t.match(await submitCsr(unreadablePem), /^403 .* is forbidden: failed to parse CSR$/);
+    const kubeletResult = await submitCsr(
       createCsr([[groupAttribute('system:nodes')]]).pem,
       'kube-apiserver-client-kubelet',
     );

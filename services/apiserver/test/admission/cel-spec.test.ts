@@ -52,8 +52,8 @@ const primitives: Readonly<Record<string, Type>> = {
 
 function parseType(json: unknown): Type {
   const fieldAt = (path: string) => pick(json, path);
-  const simple = primitives[String(fieldAt('primitive') ?? fieldAt('wellKnown') ?? fieldAt('wrapper'))];
-  if (simple !== undefined) return fieldAt('wrapper') === undefined ? simple : { ...simple, isNullable: true };
+  const primitiveType = primitives[String(fieldAt('primitive') ?? fieldAt('wellKnown') ?? fieldAt('wrapper'))];
+  if (primitiveType !== undefined) return fieldAt('wrapper') === undefined ? primitiveType : { ...primitiveType, isNullable: true };
   if (fieldAt('listType') !== undefined) return listOf(parseType(fieldAt('listType.elemType')));
   if (fieldAt('mapType') !== undefined)
     return mapOf(parseType(fieldAt('mapType.keyType')), parseType(fieldAt('mapType.valueType')));
@@ -140,8 +140,8 @@ function runCase(test: Json): string | undefined {
 t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
   let passedCount = 0;
   const failures: string[] = [];
-  const visit = (suite: Suite, path: readonly string[]): void => {
-    for (const childSuite of suite.suites ?? []) visit(childSuite, [...path, childSuite.name]);
+  const runSuite = (suite: Suite, path: readonly string[]): void => {
+    for (const childSuite of suite.suites ?? []) runSuite(childSuite, [...path, childSuite.name]);
     for (const { original } of suite.tests ?? []) {
       const isUnsupported =
         unsupportedExtensions.has(path[0] ?? '') || protobufMessagePattern.test(JSON.stringify(original));
@@ -157,7 +157,7 @@ t.test('the CEL evaluator passes the cel-spec conformance tests', async (t) => {
       }
     }
   };
-  visit(tests, []);
+  runSuite(tests, []);
   t.strictSame(
     failures.filter((name) => !formatTestPattern.test(name)),
     [],

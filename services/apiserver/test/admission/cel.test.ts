@@ -242,7 +242,7 @@ const compileErrorAt = (rule: string, column: number, reason: string) =>
   );
 
 /** Invalid rules, which make the apiserver reject the CRD. */
-const uncompilable: readonly (readonly [rule: string, column: number, why: string])[] = [
+const uncompilableRules: readonly (readonly [rule: string, column: number, why: string])[] = [
   ['"x".matches("(")', 13, 'invalid matches argument'],
   [
     'matches("x", "(a{1,1000}b{1,1000}){1,100}")',
@@ -270,7 +270,7 @@ const uncompilable: readonly (readonly [rule: string, column: number, why: strin
 ];
 
 const rejectedRules: readonly (readonly [rule: string, expected: string, more?: Partial<Rule>])[] = [
-  ...uncompilable.map(([rule, column, reason]) => [rule, compileErrorAt(rule, column, reason)] as const),
+  ...uncompilableRules.map(([rule, column, reason]) => [rule, compileErrorAt(rule, column, reason)] as const),
   ['self.a', invalidRuleError('self.a', 'cel expression must evaluate to a bool')],
   [
     'true',
@@ -325,8 +325,8 @@ t.test('transition rules compare with the old object', async (t) => {
   const withOptionalOldSelf = { optionalOldSelf: true };
   t.match(errorText('oldSelf.hasValue()', { a: 1 }, undefined, withOptionalOldSelf), /failed rule/, 'runs on create');
   t.equal(errorText('self.a <= oldSelf.orValue(self).a', { a: 1 }, { a: 3 }, withOptionalOldSelf), '');
-  const unchanged = { a: 5 };
-  t.equal(errorText('self.a < 3', unchanged, { a: 5 }), '', 'an unchanged value may violate the rule');
+  const unchangedSpec = { a: 5 };
+  t.equal(errorText('self.a < 3', unchangedSpec, { a: 5 }), '', 'an unchanged value may violate the rule');
   t.match(errorText('self.a < 3', { a: 6 }, { a: 5 }), /failed rule/);
 });
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { eventually, pick, type TestServer } from '../harness.js';
-import { codeAndMessage, makeWebhook, configMapsPath, mutatingConfigsPath, patchResponse, withHooks } from './webhook-support.js';
+import { codeAndMessage, makeWebhook, configMapsPath, mutatingConfigsPath, patchResponse, serverWithFakeWebhooks } from './webhook-support.js';
 
 const atomicError =
   'error applying patch: invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs';
@@ -166,7 +166,7 @@ const makeObjectCreator =
   };
 
 t.test('mutating policies apply through their bindings', async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
   const createObject = makeObjectCreator(server);
   hooks.handlers.set('/copies', ({ object }) =>
@@ -192,28 +192,28 @@ t.test('mutating policies apply through their bindings', async (t) => {
         spec: { policyName: name, matchResources, ...binding },
       });
     }
-  const send = (caseIndex: number, { path = configMapsPath, body = {} }: Partial<PolicyCase>) => {
+  const dryRunCreate = (caseIndex: number, { path = configMapsPath, body = {} }: Partial<PolicyCase>) => {
     const metadata = { name: `row-${caseIndex}`, labels: { row: String(caseIndex) } };
     return call('POST', path, { body: { metadata, ...body }, query: { dryRun: 'All' } });
   };
   await eventually('admission has seen the last policy', async () =>
-    (await send(10, { body: { data: {} } })).text.includes('copy'),
+    (await dryRunCreate(10, { body: { data: {} } })).text.includes('copy'),
   );
   for (const [caseIndex, row] of policyCases.entries()) {
-    const response = await send(caseIndex, row);
+    const response = await dryRunCreate(caseIndex, row);
     const actualResult = row.resultPath === undefined ? codeAndMessage(response) : response.at(row.resultPath);
     t.strictSame(actualResult, row.result, `${row.name}: ${response.text}`);
   }
 
   // Case 5 is 'an error rejects the request'.
-  const rejection = await send(5, {});
+  const rejection = await dryRunCreate(5, {});
   const causes = [{ message: String(rejection.at('message')) }];
   const details = { name: 'row-5', kind: 'configmaps', causes };
   t.match(rejection.json, { reason: 'Invalid', code: 403, details });
 });
 
 t.test('invalid policies are rejected', async (t) => {
-  const { server } = await withHooks();
+  const { server } = await serverWithFakeWebhooks();
   const applyConfigMutation = (expression: string) => ({
     patchType: 'ApplyConfiguration',
     applyConfiguration: { expression },
@@ -221,7 +221,7 @@ t.test('invalid policies are rejected', async (t) => {
   const podConstraints = (operations: string[]) => ({
     resourceRules: [{ ...ruleForCreates, operations, resources: ['pods'] }],
   });
-  const undeclared =
+  const undeclaredError =
     "ERROR: <input>:1:7: undeclared reference to 'Object' (in container '')\n | Object{}\n | ......^";
   const cases: readonly [object, string][] = [
     [{ mutations: [] }, 'spec.mutations: Required value: mutations must contain at least one item'],
@@ -245,7 +245,7 @@ t.test('invalid policies are rejected', async (t) => {
     ],
     [
       { variables: [{ name: 'v', expression: 'Object{}' }] },
-      `spec.variables[0].expression: Invalid value: "Object{}": compilation failed: ${undeclared}`,
+      `spec.variables[0].expression: Invalid value: "Object{}": compilation failed: ${undeclaredError}`,
     ],
   ];
   for (const [overrides, expectedError] of cases) {
@@ -265,7 +265,7 @@ t.test('invalid policies are rejected', async (t) => {
 });
 
 t.test('a policy for v1 of a custom resource also mutates updates through v2', async (t) => {
-  const { server } = await withHooks();
+  const { server } = await serverWithFakeWebhooks();
   const { call } = server;
   const createObject = makeObjectCreator(server);
   const tags = { type: 'array', items: { type: 'string' } };
@@ -298,11 +298,11 @@ t.test('a policy for v1 of a custom resource also mutates updates through v2', a
   await createObject(labsPath, lab);
   await createBoundPolicy('grows', 'Object{spec: Object.spec{size: oldObject.spec.size + object.spec.size}}');
   const headers = { 'content-type': 'application/merge-patch+json' };
-  const update = () =>
+  const dryRunUpdate = () =>
     call('PATCH', `${labsPath}/a`, { body: { spec: { size: 5 } }, headers, query: { dryRun: 'All' } });
-  await eventually('the policy is in effect', async () => (await update()).at('spec.size') === 6);
-  t.equal((await update()).at('apiVersion'), 'example.com/v2');
+  await eventually('the policy is in effect', async () => (await dryRunUpdate()).at('spec.size') === 6);
+  t.equal((await dryRunUpdate()).at('apiVersion'), 'example.com/v2');
   await createBoundPolicy('tags', 'Object{spec: Object.spec{tags: ["a"]}}');
   const expectedError = `${denialPrefix('tags')} ${atomicError}: .spec.tags`;
-  await eventually('atomic lists are refused', async () => codeAndMessage(await update()) === expectedError);
+  await eventually('atomic lists are refused', async () => codeAndMessage(await dryRunUpdate()) === expectedError);
 });

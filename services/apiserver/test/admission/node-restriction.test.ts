@@ -74,11 +74,11 @@ t.test('a kubelet may write its own objects only', async (t) => {
     const body = { metadata: { name: 'p' }, spec: { containers: [{ name: 'c', image: 'nginx' }] } };
     await call('POST', podsPath, { body });
     await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
-    const status = (who: typeof asNode1, change: object) =>
-      call('PATCH', `${podsPath}/p/status`, { ...who, headers: mergePatchHeaders, body: change });
-    t.equal((await status(asNode1, { status: { phase: 'Running' } })).code, 200);
+    const patchStatus = (caller: typeof asNode1, change: object) =>
+      call('PATCH', `${podsPath}/p/status`, { ...caller, headers: mergePatchHeaders, body: change });
+    t.equal((await patchStatus(asNode1, { status: { phase: 'Running' } })).code, 200);
     t.equal(
-      await messageOf(status(asNode2, { status: { phase: 'Failed' } })),
+      await messageOf(patchStatus(asNode2, { status: { phase: 'Failed' } })),
       'pods "p" is forbidden: node "node-2" can only update pod status for pods with spec.nodeName set to itself',
     );
     t.equal(
@@ -110,9 +110,9 @@ t.test('a kubelet may write its own objects only', async (t) => {
         },
       });
     const errorPrefix = 'node "node-1" can only create pods with';
-    const secret = { name: 'v', secret: { secretName: 's' } };
+    const secretVolume = { name: 'v', secret: { secretName: 's' } };
     const claimVolume = { name: 'v', persistentVolumeClaim: { claimName: 'c' } };
-    const table: readonly (readonly [Parameters<typeof createMirrorPod>[0], string])[] = [
+    const cases: readonly (readonly [Parameters<typeof createMirrorPod>[0], string])[] = [
       [
         { mirror: false },
         'pod does not have "kubernetes.io/config.mirror" annotation, node "node-1" can only create mirror pods',
@@ -133,13 +133,13 @@ t.test('a kubelet may write its own objects only', async (t) => {
         'node "node-1" must not set blockOwnerDeletion on an owner reference',
       ],
       [{ owners: [{ ...owner, uid: 'x' }] }, `node node-1 UID mismatch: expected x got ${nodeUid}`],
-      [{ spec: { volumes: [secret] } }, 'a mirror pod may not reference secrets'],
+      [{ spec: { volumes: [secretVolume] } }, 'a mirror pod may not reference secrets'],
       [
         { spec: { volumes: [claimVolume] } },
         'node "node-1" can not create pods that reference persistentvolumeclaims',
       ],
     ];
-    for (const [overrides, reason] of table)
+    for (const [overrides, reason] of cases)
       t.equal(await messageOf(createMirrorPod(overrides)), `pods "static" is forbidden: ${reason}`);
   });
 
@@ -155,12 +155,12 @@ t.test('a kubelet may write its own objects only', async (t) => {
       containers: [{ name: 'c', image: 'nginx' }],
       volumes: [{ name: 't', projected: { sources } }],
     };
-    for (const [name, where] of [
+    for (const [name, nodeName] of [
       ['here', 'node-1'],
       ['there', 'node-2'],
     ]) {
       await call('POST', podsPath, { body: { metadata: { name }, spec } });
-      await call('POST', `${podsPath}/${name}/binding`, { body: { target: { kind: 'Node', name: where } } });
+      await call('POST', `${podsPath}/${name}/binding`, { body: { target: { kind: 'Node', name: nodeName } } });
     }
     const uidOf = async (name: string) => (await call('GET', `${podsPath}/${name}`)).at('metadata.uid');
     const [localUid, remoteUid] = [await uidOf('here'), await uidOf('there')];
@@ -173,7 +173,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
       'the pods are known',
       async () => (await requestToken({ name: 'here', uid: localUid })).code === 201,
     );
-    const table: readonly (readonly [object | undefined, string])[] = [
+    const cases: readonly (readonly [object | undefined, string])[] = [
       [undefined, 'node requested token not bound to a pod'],
       [{ kind: 'Secret', name: 's', uid: 'x' }, 'node requested token not bound to a pod'],
       [{ name: 'here' }, 'node requested token with a pod binding without a uid'],
@@ -187,7 +187,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
         'node requested token bound to a pod scheduled on a different node',
       ],
     ];
-    for (const [ref, reason] of table)
+    for (const [ref, reason] of cases)
       t.equal(await messageOf(requestToken(ref)), `serviceaccounts "runner" is forbidden: ${reason}`);
     const localPod = { name: 'here', uid: localUid };
     t.equal((await requestToken(localPod, ['vault'])).code, 201);

@@ -143,13 +143,13 @@ t.test('the expressions of a policy share a cost limit', async (t) => {
   const makeArray = <T>(count: number, make: (index: number) => T) =>
     Array.from({ length: count }, (_, index) => make(index));
   const variables = makeArray(40, (index) => ({ name: `v${index}`, expression }));
-  const uses = variables.map(({ name }) => ({ name, expression: `variables.${name}` }));
+  const variableReferences = variables.map(({ name }) => ({ name, expression: `variables.${name}` }));
   const validations = [{ expression: 'true' }];
   const cases = {
     validations: { validations: makeArray(40, () => ({ expression })) },
-    variables: { variables, validations: uses },
+    variables: { variables, validations: variableReferences },
     conditions: { validations, matchConditions: makeArray(10, (index) => ({ name: `c${index}`, expression })) },
-    'variables of conditions': { variables, validations, matchConditions: uses.slice(0, 10) },
+    'variables of conditions': { variables, validations, matchConditions: variableReferences.slice(0, 10) },
   };
   for (const [name, spec] of Object.entries(cases)) {
     t.strictSame(evaluatePolicy(makePolicy(spec), celBindings(object)), [{ reason: 'Invalid', message }], name);
@@ -212,7 +212,7 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
   const readStatus = async () => (await call('GET', `${policiesPath}/typed`)).at('status');
   await eventually('the policy is type-checked', async () => pick(await readStatus(), 'observedGeneration') === 1);
   const caretLine = (column: number) => `\n | ${'.'.repeat(column - 1)}^\n`;
-  const warning = (index: number, column: number, text: string) => ({
+  const typeWarning = (index: number, column: number, text: string) => ({
     fieldRef: `spec.validations[${index}].expression`,
     warning: `apps/v1, Kind=Deployment: ERROR: <input>:1:${column}: ${text}\n | ${expressions[index]}${caretLine(column)}`,
   });
@@ -220,9 +220,9 @@ t.test('expressions are type-checked against the schemas of the matched kinds', 
     observedGeneration: 1,
     typeChecking: {
       expressionWarnings: [
-        warning(0, 7, "undefined field 'replicas'"),
-        warning(2, 46, "found no matching overload for '_==_' applied to '(int, string)'"),
-        warning(5, 91, "found no matching overload for '_!=_' applied to '(string, int)'"),
+        typeWarning(0, 7, "undefined field 'replicas'"),
+        typeWarning(2, 46, "found no matching overload for '_==_' applied to '(int, string)'"),
+        typeWarning(5, 91, "found no matching overload for '_!=_' applied to '(string, int)'"),
       ],
     },
   });
@@ -261,12 +261,12 @@ t.test('policies and bindings', async (t) => {
     t.equal((await call('POST', configMapsPath, { body: makeConfigMap('free', { bad: 'x' }), query: dryRun })).code, 201);
     const spec = { policyName: 'good', validationActions: ['Warn'] };
     await create(bindingsPath, { metadata: { name: 'warns' }, spec });
-    const warned =
+    const expectedWarning =
       "Validation failed for ValidatingAdmissionPolicy 'good' with binding 'warns': no bad things";
     await eventually('it warns', async () => {
       const response = await call('POST', configMapsPath, { body: makeConfigMap('warned', { bad: 'x' }), query: dryRun });
       t.equal(response.code, 201);
-      return (response.headers.warning ?? '').includes(warned);
+      return (response.headers.warning ?? '').includes(expectedWarning);
     });
     await create(bindingsPath, {
       metadata: { name: 'denies' },
@@ -308,10 +308,10 @@ t.test('policies and bindings', async (t) => {
       metadata: { name: 'few' },
       spec: { policyName: 'few', validationActions: ['Deny'], paramRef },
     });
-    const secrets = '/api/v1/namespaces/default/secrets';
+    const secretsPath = '/api/v1/namespaces/default/secrets';
     const stringData = { a: '1', b: '2' };
     const dryRunCreateSecret = () =>
-      call('POST', secrets, { body: { metadata: { name: 's' }, stringData }, query: dryRun }).then(
+      call('POST', secretsPath, { body: { metadata: { name: 's' }, stringData }, query: dryRun }).then(
         codeAndMessage,
       );
     await eventually('the missing parameters are reported', async () =>

@@ -40,7 +40,7 @@ async function createQuota(
     });
 }
 
-const used = async (server: TestServer, name: string) =>
+const readUsage = async (server: TestServer, name: string) =>
   (await server.call('GET', `${namespacePath}/resourcequotas/${name}`)).at('status.used');
 
 t.test("quotas charge resources, and their errors match Kubernetes' messages", async (t) => {
@@ -75,9 +75,9 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
   );
   const requestsAndLimits = [{ cpu: '600m' }, { memory: '600Mi' }] as const;
   t.equal((await createResource('pods', makePod('trial', ...requestsAndLimits), { dryRun: 'All' })).code, 201);
-  t.match(await used(server, 'q'), { pods: '0' }, 'a dry run is not charged');
+  t.match(await readUsage(server, 'q'), { pods: '0' }, 'a dry run is not charged');
   t.equal((await createResource('pods', makePod('a', ...requestsAndLimits))).code, 201);
-  t.match(await used(server, 'q'), { pods: '1', 'requests.cpu': '600m', 'limits.memory': '600Mi' });
+  t.match(await readUsage(server, 'q'), { pods: '1', 'requests.cpu': '600m', 'limits.memory': '600Mi' });
   t.equal(
     codeAndMessage(await createResource('pods', makePod('b', ...requestsAndLimits))),
     '403 pods "b" is forbidden: exceeded quota: q, requested: limits.memory=600Mi,requests.cpu=600m, used: limits.memory=600Mi,requests.cpu=600m, limited: limits.memory=1Gi,requests.cpu=1',
@@ -86,7 +86,7 @@ t.test("quotas charge resources, and their errors match Kubernetes' messages", a
     codeAndMessage(await createResource('pods', makePod('a', { cpu: '1m' }, { memory: '1Mi' }))),
     '409 pods "a" already exists',
   );
-  t.match(await used(server, 'q'), { pods: '1' }, 'a failed write is not charged');
+  t.match(await readUsage(server, 'q'), { pods: '1' }, 'a failed write is not charged');
 
   t.equal((await createResource('configmaps', { metadata: { name: 'one' } })).code, 201);
   t.equal(
@@ -172,5 +172,5 @@ t.test('two apiservers and many writers never exceed a quota', async (t) => {
   );
   const items = (await firstServer.call('GET', podsPath)).at('items');
   t.equal(Array.isArray(items) ? items.length : 0, 20);
-  t.strictSame(await used(firstServer, 'q'), { pods: '20' });
+  t.strictSame(await readUsage(firstServer, 'q'), { pods: '20' });
 });

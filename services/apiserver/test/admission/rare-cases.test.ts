@@ -45,7 +45,7 @@ const waitForResponse = (expected: string, request: () => Promise<string>) =>
   eventually(expected, async () => (await request()).includes(expected));
 const podYaml = (spec: string, metadata = 'name: a') =>
   `metadata: {${metadata}}, spec: {containers: [{name: c, image: i}], ${spec}}`;
-const tryPod = (spec: string, metadata?: string) => send('POST', `${namespacePath}/pods?dry`, podYaml(spec, metadata));
+const dryRunPod = (spec: string, metadata?: string) => send('POST', `${namespacePath}/pods?dry`, podYaml(spec, metadata));
 const mirrorPodMetadata = 'name: static, annotations: {kubernetes.io/config.mirror: a}';
 
 t.test('built-in PriorityClasses and FlowSchemas are protected', async (t) => {
@@ -53,9 +53,9 @@ t.test('built-in PriorityClasses and FlowSchemas are protected', async (t) => {
     await send('DELETE', '/apis/scheduling.k8s.io/v1/priorityclasses/system-node-critical'),
     /^403 .* cannot be deleted/,
   );
-  const schema = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/catch-all';
+  const flowSchemaPath = '/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas/catch-all';
   await waitForResponse('must equal the fixed value', () =>
-    send('PATCH', schema, 'spec: {matchingPrecedence: 5}'),
+    send('PATCH', flowSchemaPath, 'spec: {matchingPrecedence: 5}'),
   );
 });
 
@@ -77,10 +77,10 @@ t.test('a RuntimeClass compares overheads by value, and drops redundant tolerati
     'metadata: {name: a}, handler: a, overhead: {podFixed: {memory: 1Ki}}, scheduling: {tolerations: [{operator: Exists}]}',
   );
   t.match(
-    await tryPod('runtimeClassName: a, overhead: {memory: 1024}, tolerations: [{key: a}]'),
+    await dryRunPod('runtimeClassName: a, overhead: {memory: 1024}, tolerations: [{key: a}]'),
     '"tolerations":[{"operator":"Exists"}]',
   );
-  t.match(await tryPod('runtimeClassName: a, overhead: {memory: 1}'), "Overhead doesn't match");
+  t.match(await dryRunPod('runtimeClassName: a, overhead: {memory: 1}'), "Overhead doesn't match");
 });
 
 t.test('mountable secrets also limit init and ephemeral containers', async (t) => {
@@ -89,14 +89,14 @@ t.test('mountable secrets also limit init and ephemeral containers', async (t) =
     "metadata: {name: a, annotations: {kubernetes.io/enforce-mountable-secrets: 'True'}}",
   );
   const containersYaml = '[{name: e, image: i, envFrom: [{secretRef: {name: a}}]}]';
-  t.match(await tryPod(`serviceAccountName: a, initContainers: ${containersYaml}`), 'init container e with envFrom');
+  t.match(await dryRunPod(`serviceAccountName: a, initContainers: ${containersYaml}`), 'init container e with envFrom');
   await create(`${namespacePath}/pods`, podYaml('serviceAccountName: a', 'name: b'));
   t.match(
     await send('PATCH', `${namespacePath}/pods/b/ephemeralcontainers`, `spec: {ephemeralContainers: ${containersYaml}}`),
     /^500 ephemeral container e/,
   );
   t.match(
-    await tryPod('volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', mirrorPodMetadata),
+    await dryRunPod('volumes: [{name: v, csi: {driver: a, nodePublishSecretRef: {name: a}}}]', mirrorPodMetadata),
     'may not reference secrets',
   );
 });
@@ -137,7 +137,7 @@ t.test('a LimitRange counts sidecars, and does not block the deletion of a PVC',
       {type: PersistentVolumeClaim, max: {storage: 1}}]}`,
   );
   await waitForResponse('but limit is 4', () =>
-    tryPod('initContainers: [{name: s, image: i, restartPolicy: Always}]'),
+    dryRunPod('initContainers: [{name: s, image: i, restartPolicy: Always}]'),
   );
   await send('DELETE', `${claimsPath}/a`);
   t.match(await send('PATCH', `${claimsPath}/a`, 'metadata: {finalizers: null}'), /^200/);
@@ -196,7 +196,7 @@ t.test('parameters need read permission, and a missing parameter denies even wit
 
 t.test('a new policy may use only the parameters and variables that it declares', async (t) => {
   const rule = "{apiGroups: [''], apiVersions: [v1], operations: [CREATE], resources: [secrets]}";
-  const tryPolicy = (expression: string, fields = '') =>
+  const dryRunPolicy = (expression: string, fields = '') =>
     send(
       'POST',
       `${admissionApiPath}/validatingadmissionpolicies?dry`,
@@ -204,10 +204,10 @@ t.test('a new policy may use only the parameters and variables that it declares'
       validations: [{expression: '${expression} == 1'}], ${fields}}`,
     );
   const variables = "variables: [{name: a, expression: '1'}]";
-  t.match(await tryPolicy('params.a'), /^422 .*undeclared reference to 'params'/);
-  t.match(await tryPolicy('variables.a'), /^422 .*undeclared reference to 'variables'/);
-  t.match(await tryPolicy('variables.b', variables), /^422 .*undefined field 'b'/);
-  t.match(await tryPolicy('variables.a', variables), /^201/);
+  t.match(await dryRunPolicy('params.a'), /^422 .*undeclared reference to 'params'/);
+  t.match(await dryRunPolicy('variables.a'), /^422 .*undeclared reference to 'variables'/);
+  t.match(await dryRunPolicy('variables.b', variables), /^422 .*undefined field 'b'/);
+  t.match(await dryRunPolicy('variables.a', variables), /^201/);
 });
 
 t.test('an access review with a name is rejected, and its uid is dropped', async (t) => {

@@ -80,23 +80,23 @@ t.test('a webhook is called over HTTPS, and must have a valid certificate', asyn
     '/check',
     'a double slash is collapsed, and the server certificate works as the CA (envtest needs both)',
   );
-  const untrusted = {
+  const unknownAuthorityError = {
     message: /^tls: failed to verify certificate: x509: certificate signed by unknown authority/,
   };
   await t.rejects(
     callWebhook(makeTarget('/', { caPem: readPem(otherCaDirectory, 'hook.crt') }), '{}'),
-    untrusted,
+    unknownAuthorityError,
     'the certificate of another server is not accepted as the CA',
   );
   t.equal((await callWebhook(makeTarget('/moved'), '{}')).code, 302, 'redirects are not followed');
   await t.rejects(
     callWebhook(makeTarget('/', { caPem: readPem(otherCaDirectory, 'ca.crt') }), '{}'),
-    untrusted,
+    unknownAuthorityError,
     'verification fails with an unrelated CA',
   );
   await t.rejects(
     callWebhook(makeTarget('/', { caPem: undefined }), '{}'),
-    untrusted,
+    unknownAuthorityError,
     'verification fails with the system CAs',
   );
   await t.rejects(

@@ -7,8 +7,8 @@ import {
   mutatingConfigsPath,
   patchResponse,
   makeRules,
-  validating,
-  withHooks,
+  validatingConfigsPath,
+  serverWithFakeWebhooks,
 } from './webhook-support.js';
 
 /**
@@ -20,9 +20,9 @@ const podsPath = '/api/v1/namespaces/default/pods';
 const admissionApiPath = '/apis/admissionregistration.k8s.io/v1';
 
 t.test('webhooks receive CONNECT requests with their options', async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
-  await configureWebhooks(server, validating, [
+  await configureWebhooks(server, validatingConfigsPath, [
     makeWebhook('connects', {
       rules: makeRules(['pods/*', 'nodes/proxy'], ['CONNECT']),
       matchConditions: [{ name: 'm', expression: 'request.operation == "CONNECT"' }],
@@ -65,7 +65,7 @@ t.test('webhooks receive CONNECT requests with their options', async (t) => {
 });
 
 t.test('a policy can forbid exec', async (t) => {
-  const { server } = await withHooks();
+  const { server } = await serverWithFakeWebhooks();
   const { call } = server;
   const spec = {
     matchConstraints: { resourceRules: makeRules(['pods/exec'], ['CONNECT']) },
@@ -81,7 +81,7 @@ t.test('a policy can forbid exec', async (t) => {
 });
 
 t.test('webhooks receive the bodies of subresources that are not stored', async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
   const containers = [{ name: 'c', image: 'busybox' }];
   const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
@@ -99,7 +99,7 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
   ];
   for (const response of createResponses) t.equal(response.code, 201, codeAndMessage(response));
   const broadRules = { rules: makeRules(['pods', 'pods/*', 'bindings', 'deployments', '*/scale', '*/token']) };
-  await configureWebhooks(server, validating, [makeWebhook('sees', broadRules)]);
+  await configureWebhooks(server, validatingConfigsPath, [makeWebhook('sees', broadRules)]);
   await call('POST', mutatingConfigsPath, {
     body: { metadata: { name: 'test' }, webhooks: [makeWebhook('changes', broadRules)] },
   });
@@ -182,10 +182,10 @@ t.test('webhooks receive the bodies of subresources that are not stored', async 
 });
 
 t.test("webhooks receive the client's create, update and delete options", async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
   const configMapsPath = '/api/v1/namespaces/default/configmaps';
-  await configureWebhooks(server, validating, [makeWebhook('options')]);
+  await configureWebhooks(server, validatingConfigsPath, [makeWebhook('options')]);
   await call('POST', configMapsPath, {
     body: { metadata: { name: 'a' } },
     query: { fieldManager: 'me', fieldValidation: 'Strict' },
@@ -213,12 +213,12 @@ t.test("webhooks receive the client's create, update and delete options", async 
 });
 
 t.test('matchPolicy Equivalent converts to the version of the rule', async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
   const rulesForVersion = (version: string) => [
     { apiGroups: ['autoscaling'], apiVersions: [version], operations: ['*'], resources: ['*'] },
   ];
-  await configureWebhooks(server, validating, [
+  await configureWebhooks(server, validatingConfigsPath, [
     makeWebhook('equivalent', { rules: rulesForVersion('v1'), matchPolicy: 'Equivalent' }),
     makeWebhook('exact', { rules: rulesForVersion('v1'), matchPolicy: 'Exact' }),
     makeWebhook('unknown', { rules: rulesForVersion('v2beta2'), matchPolicy: 'Equivalent' }),

@@ -8,7 +8,7 @@ import { type ApiResult, eventually, startReadyServer, type TestServer } from '.
  */
 export const codeAndMessage = (response: ApiResult) => `${response.code} ${response.at('message')}`;
 const admissionApiPath = '/apis/admissionregistration.k8s.io/v1';
-export const validating = `${admissionApiPath}/validatingwebhookconfigurations`;
+export const validatingConfigsPath = `${admissionApiPath}/validatingwebhookconfigurations`;
 export const mutatingConfigsPath = `${admissionApiPath}/mutatingwebhookconfigurations`;
 export const configMapsPath = '/api/v1/namespaces/default/configmaps';
 
@@ -58,22 +58,22 @@ export const makeWebhook = (name: string, overrides: object = {}) => ({
 });
 
 const hooks = new FakeWebhooks();
-let shared: TestServer | undefined;
+let sharedServer: TestServer | undefined;
 
 /** Returns the server that all tests of a file share, after removing the webhooks of earlier tests. */
-export async function withHooks(): Promise<{ server: TestServer; hooks: FakeWebhooks }> {
-  if (shared === undefined) {
+export async function serverWithFakeWebhooks(): Promise<{ server: TestServer; hooks: FakeWebhooks }> {
+  if (sharedServer === undefined) {
     const server = await startReadyServer(undefined, undefined, undefined, { callWebhook: hooks.call });
-    shared = server;
+    sharedServer = server;
     t.teardown(async () => {
-      shared = undefined;
+      sharedServer = undefined;
       await server.stop();
     });
   }
   hooks.handlers.clear();
-  for (const path of [validating, mutatingConfigsPath]) await shared.call('DELETE', path);
-  await waitForProbe(shared, (wasCalled) => !wasCalled);
-  return { server: shared, hooks };
+  for (const path of [validatingConfigsPath, mutatingConfigsPath]) await sharedServer.call('DELETE', path);
+  await waitForProbe(sharedServer, (wasCalled) => !wasCalled);
+  return { server: sharedServer, hooks };
 }
 
 /**

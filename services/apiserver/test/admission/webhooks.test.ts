@@ -8,14 +8,14 @@ import {
   mutatingConfigsPath,
   patchResponse,
   makeRules,
-  validating,
-  withHooks,
+  validatingConfigsPath,
+  serverWithFakeWebhooks,
 } from './webhook-support.js';
 
 t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
-  await configureWebhooks(server, validating, [makeWebhook('check', { timeoutSeconds: 3 })]);
+  await configureWebhooks(server, validatingConfigsPath, [makeWebhook('check', { timeoutSeconds: 3 })]);
   hooks.handlers.set('/check', ({ object }) =>
     pick(object, 'data.bad') === undefined
       ? { allowed: true, warnings: ['looked at it'] }
@@ -54,7 +54,7 @@ t.test('a validating webhook gets an AdmissionReview, and can refuse', async (t)
 });
 
 t.test("an invalid webhook response gets Kubernetes' error message", async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   await configureWebhooks(server, mutatingConfigsPath, [makeWebhook('a')]);
   const cases = [
     ['', '0-length response with status code: 200'],
@@ -82,7 +82,7 @@ t.test("an invalid webhook response gets Kubernetes' error message", async (t) =
 });
 
 t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are supported", async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const secondHookFields = { objectSelector: { matchLabels: { a: 'b' } }, admissionReviewVersions: ['v1beta1', 'v1'] };
   await configureWebhooks(server, mutatingConfigsPath, [makeWebhook('a'), makeWebhook('b', secondHookFields)]);
   hooks.handlers.set('/a', () => patchResponse([{ op: 'add', path: '/metadata/labels', value: { a: 'b' } }]));
@@ -94,13 +94,13 @@ t.test("a webhook's selector sees earlier mutations, and v1beta1 reviews are sup
 });
 
 t.test('webhooks are selected by rules, selectors and matchConditions', async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
   for (const name of ['inside', 'outside']) {
     const labels = { team: name };
     await call('POST', '/api/v1/namespaces', { body: { metadata: { name, labels } } });
   }
-  await configureWebhooks(server, validating, [
+  await configureWebhooks(server, validatingConfigsPath, [
     makeWebhook('creates', { rules: makeRules(['configmaps'], ['CREATE']) }),
     makeWebhook('others', { rules: makeRules(['secrets', 'configmaps/status']) }),
     makeWebhook('everything', { rules: makeRules(['*/*']) }),
@@ -140,14 +140,14 @@ t.test('webhooks are selected by rules, selectors and matchConditions', async (t
   t.strictSame(hooks.calledPaths().sort(), ['/everything', '/labelled'], 'the old labels match too');
   hooks.calls.length = 0;
   const emptyConfiguration = { body: { metadata: { name: 'other' }, webhooks: [] } };
-  t.equal((await call('POST', validating, emptyConfiguration)).code, 201);
+  t.equal((await call('POST', validatingConfigsPath, emptyConfiguration)).code, 201);
   t.strictSame(hooks.calledPaths(), [], 'webhook configurations are exempt');
 });
 
 t.test('failurePolicy applies if a match condition fails', async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const withCondition = (expression: string) => ({ matchConditions: [{ name: 'c', expression }] });
-  await configureWebhooks(server, validating, [
+  await configureWebhooks(server, validatingConfigsPath, [
     makeWebhook('lenient', { ...withCondition('object.none'), failurePolicy: 'Ignore' }),
     makeWebhook('strict', withCondition('object.metadata.name == "b" && object.none')),
   ]);
@@ -161,9 +161,9 @@ t.test('failurePolicy applies if a match condition fails', async (t) => {
 });
 
 t.test('failurePolicy applies if a webhook does not respond', async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
-  await configureWebhooks(server, validating, [makeWebhook('strict')]);
+  await configureWebhooks(server, validatingConfigsPath, [makeWebhook('strict')]);
   const createConfigMap = (name: string) => call('POST', configMapsPath, { body: { metadata: { name } } });
   const cases: readonly [string, () => Error | string, RegExp][] = [
     [
@@ -190,16 +190,16 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
     );
     t.match(String(response.at('message')), expectedError, name);
   }
-  const metadata = (await call('GET', `${validating}/test`)).at('metadata');
+  const metadata = (await call('GET', `${validatingConfigsPath}/test`)).at('metadata');
   const body = { metadata, webhooks: [makeWebhook('strict', { failurePolicy: 'Ignore' })] };
-  const updateResponse = await call('PUT', `${validating}/test`, { body });
+  const updateResponse = await call('PUT', `${validatingConfigsPath}/test`, { body });
   t.equal(updateResponse.code, 200, codeAndMessage(updateResponse));
   await eventually('passed over', async () => (await createConfigMap('m')).code === 201);
 });
 
 t.test('a webhook without side effects is called for a dry run, with dryRun set', async (t) => {
-  const { server, hooks } = await withHooks();
-  await configureWebhooks(server, validating, [makeWebhook('pure')]);
+  const { server, hooks } = await serverWithFakeWebhooks();
+  await configureWebhooks(server, validatingConfigsPath, [makeWebhook('pure')]);
   const createConfigMap = () =>
     server.call('POST', configMapsPath, { body: { metadata: { name: 'dry' } }, query: { dryRun: 'All' } });
   t.equal((await createConfigMap()).code, 201);
@@ -207,7 +207,7 @@ t.test('a webhook without side effects is called for a dry run, with dryRun set'
 });
 
 t.test('mutating webhooks run in order, and are called again after later changes', async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
   const podsPath = '/api/v1/namespaces/default/pods';
   const onPodCreate = { rules: makeRules(['pods'], ['CREATE']) };
@@ -240,10 +240,10 @@ t.test('mutating webhooks run in order, and are called again after later changes
     volumeMounts: [{ mountPath: '/var/run/secrets/kubernetes.io/serviceaccount' }],
   });
   hooks.handlers.set('/second', () => patchResponse([{ op: 'add', path: '/spec/containers/-', value: {} }]));
-  const wrong = await call('POST', podsPath, {
+  const invalidPod = await call('POST', podsPath, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
   });
-  t.equal(wrong.code, 422, 'the mutated object is validated');
+  t.equal(invalidPod.code, 422, 'the mutated object is validated');
   hooks.handlers.set('/second', () => ({ allowed: true, patchType: 'JSONPatch', patch: 'bm8=' }));
   const invalidPatch = await call('POST', podsPath, {
     body: { metadata: { name: 'bad' }, spec: { containers: [{ name: 'c', image: 'i:1' }] } },
@@ -252,7 +252,7 @@ t.test('mutating webhooks run in order, and are called again after later changes
 });
 
 t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the URL", async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
   const spec = { ports: [{ port: 443 }], selector: { app: 'hook' } };
   const createResponse = await call('POST', '/api/v1/namespaces/default/services', {
@@ -260,7 +260,7 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
   });
   const service = { namespace: 'default', name: 'hook', path: '/check' };
   const caBundle = btoa(server.caPem);
-  await configureWebhooks(server, validating, [makeWebhook('x', { clientConfig: { service, caBundle } })]);
+  await configureWebhooks(server, validatingConfigsPath, [makeWebhook('x', { clientConfig: { service, caBundle } })]);
   t.equal((await call('POST', configMapsPath, { body: { metadata: { name: 'served' } } })).code, 201);
   t.match(hooks.calls[0]?.target, {
     url: 'https://hook.default.svc:443/check?timeout=10s',
@@ -276,17 +276,17 @@ t.test("a webhook is called at the ClusterIP, with the Service's DNS name in the
 });
 
 t.test('a configuration with an expression that does not compile is refused', async (t) => {
-  const { server } = await withHooks();
+  const { server } = await serverWithFakeWebhooks();
   const matchConditions = [{ name: 'x', expression: 'object.' }];
   const body = { metadata: { name: 'x' }, webhooks: [makeWebhook('x', { matchConditions })] };
   t.match(
-    codeAndMessage(await server.call('POST', validating, { body })),
+    codeAndMessage(await server.call('POST', validatingConfigsPath, { body })),
     /^422 .*webhooks\[0\].matchConditions\[0\].expression: Invalid value: "object.": compilation failed: /,
   );
 });
 
 t.test('an unreachable webhook blocks neither the start of a server nor the deletion of a CRD', async (t) => {
-  const { server, hooks } = await withHooks();
+  const { server, hooks } = await serverWithFakeWebhooks();
   const { call } = server;
   const group = 'hooked.example.com';
   const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
@@ -295,10 +295,10 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
   const names = { plural: 'tabs', kind: 'Tab' };
   const body = { metadata: { name: `tabs.${group}` }, spec: { group, scope: 'Cluster', names, versions } };
   await call('POST', crdsPath, { body });
-  const tabs = `/apis/${group}/v1/tabs`;
-  await eventually('served', async () => (await call('GET', tabs)).code === 200);
+  const tabsPath = `/apis/${group}/v1/tabs`;
+  await eventually('served', async () => (await call('GET', tabsPath)).code === 200);
   t.equal(
-    (await call('POST', tabs, { body: { apiVersion: `${group}/v1`, kind: 'Tab', metadata: { name: 'a' } } }))
+    (await call('POST', tabsPath, { body: { apiVersion: `${group}/v1`, kind: 'Tab', metadata: { name: 'a' } } }))
       .code,
     201,
   );
@@ -308,9 +308,9 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
     200,
     'a built-in RuntimeClass is deleted, so the next apiserver must recreate it',
   );
-  await configureWebhooks(server, validating, [makeWebhook('down', { rules: makeRules(['runtimeclasses', 'tabs']) })]);
+  await configureWebhooks(server, validatingConfigsPath, [makeWebhook('down', { rules: makeRules(['runtimeclasses', 'tabs']) })]);
   hooks.handlers.set('/down', () => new Error('connect ECONNREFUSED'));
-  t.equal((await call('DELETE', `${tabs}/a`)).code, 500);
+  t.equal((await call('DELETE', `${tabsPath}/a`)).code, 500);
   const secondServer = await startReadyServer(server.store, 'apiserver-1', undefined, { callWebhook: hooks.call });
   t.teardown(() => secondServer.stop());
   t.equal((await secondServer.call('GET', runtimeClassPath)).code, 200);

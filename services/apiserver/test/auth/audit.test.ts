@@ -31,12 +31,12 @@ t.test('an error in an audit policy is reported with its line', async (t) => {
 
 t.test('rules select requests as in Kubernetes', async (t) => {
   const request = { verb: 'get', group: '', resource: 'pods', subresource: 'log', namespace: 'a', name: 'b' };
-  const selects = (selector: string) =>
+  const matchesRequest = (selector: string) =>
     parseRules(`{level: None, ${selector}}`).some((rule) => matchesRule(rule, admin, request));
   for (const name of ['pods/log', 'pods/*', '*/log', '*'])
-    t.ok(selects(`resources: [{resources: ['${name}']}]`), name);
-  t.ok(selects("resources: [{group: '*'}]"));
-  t.ok(selects('userGroups: [system:masters], namespaces: [a], verbs: [get]'));
+    t.ok(matchesRequest(`resources: [{resources: ['${name}']}]`), name);
+  t.ok(matchesRequest("resources: [{group: '*'}]"));
+  t.ok(matchesRequest('userGroups: [system:masters], namespaces: [a], verbs: [get]'));
   for (const nonMatchingSelector of [
     'resources: [{resources: [pods]}]',
     'resources: [{group: apps}]',
@@ -45,7 +45,7 @@ t.test('rules select requests as in Kubernetes', async (t) => {
     "nonResourceURLs: ['*']",
     'users: [ada]',
   ])
-    t.notOk(selects(nonMatchingSelector), nonMatchingSelector);
+    t.notOk(matchesRequest(nonMatchingSelector), nonMatchingSelector);
 });
 
 t.test('HTTPS and wire requests are audited, and requests succeed even if the audit log fails', async (t) => {
@@ -63,11 +63,11 @@ t.test('HTTPS and wire requests are audited, and requests succeed even if the au
     telemetry: silentTelemetry(world, 'scheduler', 'scheduler-0'),
     links: createLinks(),
   };
-  const wire = connectApiserver(context, { addresses: [apiserver.address], tls });
+  const wireClient = connectApiserver(context, { addresses: [apiserver.address], tls });
   const url = `https://127.0.0.1:${apiserver.secureAddress.port}`;
   const httpsClient = httpsTransport({ url, tls: { ca: tls.caPem }, userAgent: 'test', toConnectionError: (error) => error });
   for (const [transport, username, userAgent] of [
-    [wire, admin.name, 'kube-scheduler/'],
+    [wireClient, admin.name, 'kube-scheduler/'],
     [httpsClient, 'system:anonymous', 'test'],
   ] as const) {
     const { headers } = await transport.request({ method: 'GET', path: '/livez/ping' });

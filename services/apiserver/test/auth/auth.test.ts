@@ -1,11 +1,11 @@
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { uncovered } from '../../src/auth/escalation.js';
+import { missingPermissions } from '../../src/auth/escalation.js';
 import type { UserInfo } from '../../src/index.js';
 import { eventually, startReadyServer } from '../harness.js';
 import { openTestStore } from '../test-store.js';
 
-const user = (name: string, ...groups: string[]): UserInfo => ({
+const makeUser = (name: string, ...groups: string[]): UserInfo => ({
   name,
   groups: [...groups, 'system:authenticated'],
 });
@@ -21,7 +21,7 @@ t.test('the default roles apply once the apiserver is ready, even with delayed w
   store.watchDelayMs = 5;
   const server = await startReadyServer(store);
   t.teardown(() => server.stop());
-  const { code } = await server.call('GET', '/api/v1/pods', { user: user('system:kube-scheduler') });
+  const { code } = await server.call('GET', '/api/v1/pods', { user: makeUser('system:kube-scheduler') });
   t.equal(code, 200);
 });
 
@@ -31,11 +31,11 @@ t.test('authorization', async (t) => {
   const { call } = server;
 
   t.test('permissions of the default roles', async (t) => {
-    const scheduler = user('system:kube-scheduler');
-    const proxy = user('system:kube-proxy');
-    const node = user('system:node:node-1', 'system:nodes');
+    const scheduler = makeUser('system:kube-scheduler');
+    const proxy = makeUser('system:kube-proxy');
+    const node = makeUser('system:node:node-1', 'system:nodes');
     const anonymous: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
-    const table = [
+    const cases = [
       [scheduler, 'GET', '/api/v1/pods', 200],
       [scheduler, 'GET', '/api/v1/namespaces/default/secrets', 403],
       [scheduler, 'POST', '/api/v1/namespaces/default/configmaps', 403],
@@ -48,15 +48,15 @@ t.test('authorization', async (t) => {
       [anonymous, 'GET', '/readyz', 200],
       [anonymous, 'GET', '/apis', 403],
       [anonymous, 'GET', '/metrics', 403],
-      [user('somebody'), 'GET', '/apis', 200],
-      [user('somebody'), 'GET', '/api/v1/pods', 403],
+      [makeUser('somebody'), 'GET', '/apis', 200],
+      [makeUser('somebody'), 'GET', '/api/v1/pods', 403],
     ] as const;
-    for (const [who, method, path, code] of table)
-      t.equal((await call(method, path, { user: who })).code, code, `${who.name} ${method} ${path}`);
+    for (const [caller, method, path, code] of cases)
+      t.equal((await call(method, path, { user: caller })).code, code, `${caller.name} ${method} ${path}`);
   });
 
   t.test("errors match Kubernetes' messages", async (t) => {
-    const somebody = user('somebody');
+    const somebody = makeUser('somebody');
     const podResponse = await call('GET', '/api/v1/namespaces/default/pods/x', { user: somebody });
     t.equal(
       podResponse.at('message'),
@@ -74,10 +74,10 @@ t.test('authorization', async (t) => {
       execResponse.at('message'),
       'pods "x" is forbidden: User "somebody" cannot create resource "pods/exec" in API group "" in the namespace "default"',
     );
-    const node = user('system:node:node-1', 'system:nodes');
-    const secret = await call('GET', '/api/v1/namespaces/default/secrets/x', { user: node });
+    const node = makeUser('system:node:node-1', 'system:nodes');
+    const secretResponse = await call('GET', '/api/v1/namespaces/default/secrets/x', { user: node });
     t.equal(
-      secret.at('message'),
+      secretResponse.at('message'),
       'secrets "x" is forbidden: User "system:node:node-1" cannot get resource "secrets" in API group "" ' +
         `in the namespace "default": no relationship found between node 'node-1' and this object`,
     );
@@ -97,7 +97,7 @@ t.test('authorization', async (t) => {
     const subjects = [{ kind: 'User', name: 'worker', apiGroup: 'rbac.authorization.k8s.io' }];
     const body = { metadata: { name: 'b' }, roleRef, subjects };
     await call('POST', `${rbacPath}/namespaces/default/rolebindings`, { body });
-    const asWorker = { user: user('worker') };
+    const asWorker = { user: makeUser('worker') };
     const getConfigMap = (name: string, namespace = 'default') =>
       call('GET', `/api/v1/namespaces/${namespace}/configmaps/${name}`, asWorker);
     await eventually('the role is known', async () => (await getConfigMap('one')).code === 404);
@@ -110,12 +110,12 @@ t.test('authorization', async (t) => {
       });
     t.equal((await listConfigMaps('metadata.name=one')).code, 200);
     t.equal((await listConfigMaps('metadata.name!=one')).code, 403);
-    const smuggled = await call('POST', '/api/v1/namespaces/default/configmaps', {
+    const createWithSelector = await call('POST', '/api/v1/namespaces/default/configmaps', {
       ...asWorker,
       query: { fieldSelector: 'metadata.name=one' },
       body: { metadata: { name: 'two' } },
     });
-    t.equal(smuggled.code, 403, 'a field selector does not satisfy resourceNames on create');
+    t.equal(createWithSelector.code, 403, 'a field selector does not satisfy resourceNames on create');
   });
 
   t.test('users cannot grant permissions that they do not have', async (t) => {
@@ -123,7 +123,7 @@ t.test('authorization', async (t) => {
     const subjects = [{ kind: 'User', name: 'boss', apiGroup: 'rbac.authorization.k8s.io' }];
     const bindingsPath = `${rbacPath}/namespaces/default/rolebindings`;
     await call('POST', bindingsPath, { body: { metadata: { name: 'boss' }, roleRef, subjects } });
-    const asBoss = { user: user('boss') };
+    const asBoss = { user: makeUser('boss') };
     const rolesPath = `${rbacPath}/namespaces/default/roles`;
     await eventually('the binding is known', async () => (await call('GET', rolesPath, asBoss)).code === 200);
     const makeReadRole = (name: string, resource: string) => ({
@@ -173,13 +173,13 @@ t.test('authorization', async (t) => {
     await call('POST', `${rbacPath}/clusterroles`, { body: { metadata: { name: 'keeper' }, rules } });
     const clusterRoleRef = (name: string) => ({ apiGroup: 'rbac.authorization.k8s.io', kind: 'ClusterRole', name });
     const subjects = [{ kind: 'User', name: 'keeper', apiGroup: 'rbac.authorization.k8s.io' }];
-    const bind = (name: string, role: string, who?: UserInfo) =>
+    const bind = (name: string, role: string, caller?: UserInfo) =>
       call('POST', `${rbacPath}/clusterrolebindings`, {
         body: { metadata: { name }, roleRef: clusterRoleRef(role), subjects },
-        ...(who === undefined ? {} : { user: who }),
+        ...(caller === undefined ? {} : { user: caller }),
       });
     await bind('keeper', 'keeper');
-    const keeper = user('keeper');
+    const keeper = makeUser('keeper');
     const writeClusterRole = (name: string) =>
       call('POST', `${rbacPath}/clusterroles`, {
         user: keeper,
@@ -207,7 +207,7 @@ t.test('authorization', async (t) => {
     await call('POST', `${rbacPath}/clusterrolebindings`, {
       body: { metadata: { name: 'writer' }, roleRef, subjects },
     });
-    const writeClusterRole = () => call('POST', `${rbacPath}/clusterroles`, { user: user('writer'), body });
+    const writeClusterRole = () => call('POST', `${rbacPath}/clusterroles`, { user: makeUser('writer'), body });
     await eventually('bound', async () => /aggregationRule/.test(String((await writeClusterRole()).at('message'))));
     t.equal(
       (await writeClusterRole()).at('message'),
@@ -216,7 +216,7 @@ t.test('authorization', async (t) => {
   });
 
   t.test('the controller manager may write only aggregated rules into ClusterRoles', async (t) => {
-    const asControllerManager = { user: user('system:kube-controller-manager') };
+    const asControllerManager = { user: makeUser('system:kube-controller-manager') };
     const aggregationLabels = { 'acme.com/gather': 'yes' };
     const rules = [{ apiGroups: ['acme.com'], resources: ['things'], verbs: ['get', 'frob'] }];
     await call('POST', `${rbacPath}/clusterroles`, {
@@ -255,7 +255,7 @@ t.test('authorization', async (t) => {
     await call('POST', `${rbacPath}/clusterrolebindings`, {
       body: { metadata: { name: 'lost' }, roleRef, subjects },
     });
-    const listNodes = () => call('GET', '/api/v1/nodes', { user: user('lost') });
+    const listNodes = () => call('GET', '/api/v1/nodes', { user: makeUser('lost') });
     await eventually('bound', async () => /RBAC/.test(String((await listNodes()).at('message'))));
     t.equal(
       (await listNodes()).at('message'),
@@ -265,14 +265,14 @@ t.test('authorization', async (t) => {
   });
 
   t.test('a kubelet may only read the Secrets of its own pods, and change its own node', async (t) => {
-    const node = user('system:node:node-1', 'system:nodes');
-    const otherNode = user('system:node:node-2', 'system:nodes');
+    const node = makeUser('system:node:node-1', 'system:nodes');
+    const otherNode = makeUser('system:node:node-2', 'system:nodes');
     await call('POST', '/api/v1/namespaces/default/secrets', { body: { metadata: { name: 'hidden' } } });
     const volumes = [{ name: 'v', secret: { secretName: 'hidden' } }];
     const podsPath = '/api/v1/namespaces/default/pods';
     await call('POST', podsPath, { body: makePod('p', { volumes }) });
     await call('POST', `${podsPath}/p/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
-    const readSecret = (who: UserInfo) => call('GET', '/api/v1/namespaces/default/secrets/hidden', { user: who });
+    const readSecret = (caller: UserInfo) => call('GET', '/api/v1/namespaces/default/secrets/hidden', { user: caller });
     await eventually('the pod is known', async () => (await readSecret(node)).code === 200);
     t.equal((await readSecret(otherNode)).code, 403);
     t.equal((await call('DELETE', `${podsPath}/p`, { user: otherNode })).code, 403);
@@ -283,9 +283,9 @@ t.test('authorization', async (t) => {
   });
 
   t.test('impersonation: users and permissions', async (t) => {
-    const whoami = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
-    const impersonate = (headers: Record<string, string | string[]>, who?: UserInfo) =>
-      call('POST', whoami, { headers, body: {}, ...(who === undefined ? {} : { user: who }) });
+    const selfReviewPath = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+    const impersonate = (headers: Record<string, string | string[]>, caller?: UserInfo) =>
+      call('POST', selfReviewPath, { headers, body: {}, ...(caller === undefined ? {} : { user: caller }) });
     for (const [groupHeader, groups] of [
       ['a', ['a']],
       [
@@ -315,7 +315,7 @@ t.test('authorization', async (t) => {
     t.equal((await impersonate({ 'impersonate-group': 'a' })).code, 400);
     const listResponse = await call('GET', '/api/v1/pods', { headers: { 'impersonate-user': 'ann' } });
     t.equal(listResponse.code, 403, 'the permissions of the impersonated user apply');
-    const rejection = await impersonate({ 'impersonate-user': 'ann' }, user('eve'));
+    const rejection = await impersonate({ 'impersonate-user': 'ann' }, makeUser('eve'));
     t.equal(rejection.code, 403);
     t.equal(
       rejection.at('message'),
@@ -329,7 +329,7 @@ t.test('authorization', async (t) => {
       body: { metadata: { name: 'eve' }, roleRef, subjects },
     });
     const impersonateAsEve = (headers: Record<string, string | string[]>) =>
-      impersonate(headers, user('eve'));
+      impersonate(headers, makeUser('eve'));
     await eventually(
       'bound',
       async () => (await impersonateAsEve({ 'impersonate-user': 'ann' })).code === 201,
@@ -355,12 +355,12 @@ t.test('authorization', async (t) => {
   t.test('self reviews describe the requesting user', async (t) => {
     const path = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
     const resourceAttributes = { verb: 'get', resource: 'pods', namespace: 'default' };
-    const reviewAccess = (who: UserInfo, attributes: object = resourceAttributes) =>
-      call('POST', path, { user: who, body: { spec: { resourceAttributes: attributes } } });
-    t.equal((await reviewAccess(user('somebody'))).at('status.allowed'), false);
-    t.equal((await reviewAccess(user('chief', 'system:masters'))).at('status.allowed'), true);
+    const reviewAccess = (caller: UserInfo, attributes: object = resourceAttributes) =>
+      call('POST', path, { user: caller, body: { spec: { resourceAttributes: attributes } } });
+    t.equal((await reviewAccess(makeUser('somebody'))).at('status.allowed'), false);
+    t.equal((await reviewAccess(makeUser('chief', 'system:masters'))).at('status.allowed'), true);
     const listNodesAttributes = { verb: 'list', resource: 'nodes' };
-    t.strictSame((await reviewAccess(user('system:kube-scheduler'), listNodesAttributes)).at('status'), {
+    t.strictSame((await reviewAccess(makeUser('system:kube-scheduler'), listNodesAttributes)).at('status'), {
       allowed: true,
       reason:
         'RBAC: allowed by ClusterRoleBinding "system:kube-scheduler" of ClusterRole "system:kube-scheduler" to User "system:kube-scheduler"',
@@ -369,14 +369,14 @@ t.test('authorization', async (t) => {
     t.equal((await call('POST', path, { body: { spec: conflictingSpec } })).code, 422);
     t.equal((await call('POST', path, { body: { spec: {} } })).code, 422);
     const rules = '/apis/authorization.k8s.io/v1/selfsubjectrulesreviews';
-    const reviewRules = (who: UserInfo) =>
-      call('POST', rules, { user: who, body: { spec: { namespace: 'default' } } });
-    const node = await reviewRules(user('system:node:node-1', 'system:nodes'));
+    const reviewRules = (caller: UserInfo) =>
+      call('POST', rules, { user: caller, body: { spec: { namespace: 'default' } } });
+    const node = await reviewRules(makeUser('system:node:node-1', 'system:nodes'));
     t.match(node.at('status'), {
       incomplete: true,
       evaluationError: 'node authorizer does not support user rule resolution',
     });
-    t.equal((await reviewRules(user('somebody'))).at('status.incomplete'), false);
+    t.equal((await reviewRules(makeUser('somebody'))).at('status.incomplete'), false);
     t.equal((await call('POST', rules, { body: { spec: {} } })).at('message'), 'no namespace on request');
   });
 });
@@ -389,9 +389,9 @@ t.test('a rule may be covered by several other rules together', async (t) => {
     ...(resourceNames === undefined ? {} : { resourceNames }),
   });
   const heldRules = [makeRule([''], ['pods'], ['get', 'list']), makeRule(['apps'], ['*'], ['*'], ['web'])];
-  t.strictSame(uncovered(heldRules, [makeRule([''], ['pods'], ['list', 'get'])]), []);
-  t.equal(uncovered(heldRules, [makeRule([''], ['pods'], ['*'])]).length, 1);
-  t.strictSame(uncovered(heldRules, [makeRule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
-  t.equal(uncovered(heldRules, [makeRule(['apps'], ['deployments'], ['delete'])]).length, 1);
-  t.equal(uncovered([], [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }]).length, 1);
+  t.strictSame(missingPermissions(heldRules, [makeRule([''], ['pods'], ['list', 'get'])]), []);
+  t.equal(missingPermissions(heldRules, [makeRule([''], ['pods'], ['*'])]).length, 1);
+  t.strictSame(missingPermissions(heldRules, [makeRule(['apps'], ['deployments'], ['delete'], ['web'])]), []);
+  t.equal(missingPermissions(heldRules, [makeRule(['apps'], ['deployments'], ['delete'])]).length, 1);
+  t.equal(missingPermissions([], [{ nonResourceURLs: ['/metrics'], verbs: ['get'] }]).length, 1);
 });

@@ -4,7 +4,7 @@
 import { generateKeyPairSync, sign } from 'node:crypto';
 
 /** Encodes a DER tag-length-value. Lengths above 127 use the long form (X.690, 8.1.3). */
-export function tlv(tag: number, ...parts: readonly Uint8Array[]): Buffer {
+export function encodeTlv(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const body = Buffer.concat(parts);
   const lengthBytes = body.length < 128 ? [body.length] : [0x82, body.length >> 8, body.length & 0xff];
   return Buffer.concat([Buffer.from([tag, ...lengthBytes]), body]);
@@ -13,24 +13,24 @@ export function tlv(tag: number, ...parts: readonly Uint8Array[]): Buffer {
 /** Encodes the same text in every string type that certificates may use. */
 export function encodeInAllStringTypes(text: string): Readonly<Record<string, Buffer>> {
   const bytes = Buffer.from(text);
-  const wide = Buffer.concat([...bytes].map((byte) => Buffer.from([0, 0, 0, byte])));
+  const utf32 = Buffer.concat([...bytes].map((byte) => Buffer.from([0, 0, 0, byte])));
   return {
-    UTF8String: tlv(0x0c, bytes),
-    PrintableString: tlv(0x13, bytes),
-    TeletexString: tlv(0x14, bytes),
-    IA5String: tlv(0x16, bytes),
-    UniversalString: tlv(0x1c, wide),
-    BMPString: tlv(0x1e, Buffer.from(text, 'utf16le').swap16()),
+    UTF8String: encodeTlv(0x0c, bytes),
+    PrintableString: encodeTlv(0x13, bytes),
+    TeletexString: encodeTlv(0x14, bytes),
+    IA5String: encodeTlv(0x16, bytes),
+    UniversalString: encodeTlv(0x1c, utf32),
+    BMPString: encodeTlv(0x1e, Buffer.from(text, 'utf16le').swap16()),
     'a length of two bytes': Buffer.concat([Buffer.from([0x0c, 0x81, bytes.length]), bytes]),
   };
 }
 
 /** Attributes of a subject: organization is 2.5.4.10, and common name is 2.5.4.3. */
 export const organizationAttribute = (value: Uint8Array) =>
-  tlv(0x30, Buffer.from([0x06, 0x03, 0x55, 0x04, 0x0a]), value);
+  encodeTlv(0x30, Buffer.from([0x06, 0x03, 0x55, 0x04, 0x0a]), value);
 
 export const commonNameAttribute = (name: string) =>
-  tlv(0x30, Buffer.from([0x06, 0x03, 0x55, 0x04, 0x03]), tlv(0x0c, Buffer.from(name)));
+  encodeTlv(0x30, Buffer.from([0x06, 0x03, 0x55, 0x04, 0x03]), encodeTlv(0x0c, Buffer.from(name)));
 
 /** Creates a signed request (RFC 2986) with these sets of attributes as its subject. */
 export function createCsr(subject: readonly (readonly Uint8Array[])[]): {
@@ -38,12 +38,12 @@ export function createCsr(subject: readonly (readonly Uint8Array[])[]): {
   readonly keyPem: string;
 } {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
-  const name = tlv(0x30, ...subject.map((set) => tlv(0x31, ...set)));
+  const name = encodeTlv(0x30, ...subject.map((set) => encodeTlv(0x31, ...set)));
   const spki = publicKey.export({ type: 'spki', format: 'der' });
-  const requestInfo = tlv(0x30, Buffer.from([0x02, 0x01, 0x00]), name, spki, tlv(0xa0));
-  const ecdsaWithSha256 = tlv(0x30, Buffer.from('06082a8648ce3d040302', 'hex'));
-  const signature = tlv(0x03, Buffer.from([0]), sign('sha256', requestInfo, privateKey));
-  const body = tlv(0x30, requestInfo, ecdsaWithSha256, signature).toString('base64');
+  const requestInfo = encodeTlv(0x30, Buffer.from([0x02, 0x01, 0x00]), name, spki, encodeTlv(0xa0));
+  const ecdsaWithSha256 = encodeTlv(0x30, Buffer.from('06082a8648ce3d040302', 'hex'));
+  const signature = encodeTlv(0x03, Buffer.from([0]), sign('sha256', requestInfo, privateKey));
+  const body = encodeTlv(0x30, requestInfo, ecdsaWithSha256, signature).toString('base64');
   const pem = `-----BEGIN CERTIFICATE REQUEST-----\n${body}\n-----END CERTIFICATE REQUEST-----\n`;
   return { pem, keyPem: String(privateKey.export({ type: 'pkcs8', format: 'pem' })) };
 }

@@ -1,5 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
-import { generateSigningKeyPem, serviceAccountKeys } from '@kubelab/pki/tokens';
+import { generateSigningKeyPem, parseServiceAccountKeys } from '@kubelab/pki/tokens';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
@@ -21,7 +21,7 @@ t.test('after a key rotation, an apiserver still accepts tokens signed with the 
   const previousPublicKey = String(
     oldKeyServer.tokens.keys.signingKey.publicKey.export({ type: 'spki', format: 'pem' }),
   );
-  const rotatedConfig = { ...oldKeyServer.tokens, keys: serviceAccountKeys(keyPem, previousPublicKey) };
+  const rotatedConfig = { ...oldKeyServer.tokens, keys: parseServiceAccountKeys(keyPem, previousPublicKey) };
   const newKeyServer = await startReadyServer(store, 'apiserver-1', rotatedConfig);
   t.teardown(() => newKeyServer.stop());
   await createServiceAccount(oldKeyServer, 'robot');
@@ -36,7 +36,7 @@ t.test('a cluster may use RSA keys', async (t) => {
   const pem = String(privateKey.export({ type: 'pkcs1', format: 'pem' }));
   const server = await startReadyServer(undefined, undefined, {
     ...defaultTokenConfig(),
-    keys: serviceAccountKeys(pem, ''),
+    keys: parseServiceAccountKeys(pem, ''),
   });
   t.teardown(() => server.stop());
   await createServiceAccount(server, 'robot');
@@ -101,20 +101,20 @@ t.test('the request handler never sees the bearer token', async (t) => {
   );
   t.equal(response.code, 200);
   t.equal(handledCalls[0]?.headers['x-other'], 'shown');
-  const { signal: _signal, ...sent } = handledCalls[0] ?? {};
-  t.notMatch(JSON.stringify(sent), /very-secret/);
+  const { signal: _signal, ...callFields } = handledCalls[0] ?? {};
+  t.notMatch(JSON.stringify(callFields), /very-secret/);
 });
 
 t.test('certificates are tried first, then tokens, then the anonymous user', async (t) => {
   const ann = { name: 'ann', groups: [] };
   const bob = { name: 'bob', groups: [] };
-  const tokens = {
+  const tokenAuthenticator = {
     authenticate: async (token: string) =>
       token === 'good'
         ? { isValid: true as const, user: bob, audiences: [] }
         : { isValid: false as const, reason: 'unknown' },
   };
-  const table: readonly (readonly [Partial<Credentials>, unknown])[] = [
+  const cases: readonly (readonly [Partial<Credentials>, unknown])[] = [
     [{ certificate: ann, authorization: 'Bearer good' }, ann],
     [{ certificate: ann, authorization: 'Bearer bad' }, ann],
     [{ authorization: 'Bearer good' }, bob],
@@ -126,9 +126,9 @@ t.test('certificates are tried first, then tokens, then the anonymous user', asy
     [{ certificate: 'invalid' }, undefined],
     [{ certificate: 'invalid', authorization: 'Bearer good' }, bob],
   ];
-  for (const [partialCredentials, expected] of table) {
+  for (const [partialCredentials, expected] of cases) {
     const credentials = { certificate: undefined, authorization: '', ...partialCredentials };
-    t.strictSame(await authenticate(tokens, credentials), expected, JSON.stringify(partialCredentials));
+    t.strictSame(await authenticate(tokenAuthenticator, credentials), expected, JSON.stringify(partialCredentials));
   }
   const protocols = `v4.channel.k8s.io, base64url.bearer.authorization.k8s.io.${Buffer.from('good').toString('base64url')}`;
   t.equal(

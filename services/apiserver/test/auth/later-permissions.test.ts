@@ -30,7 +30,7 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
   /**
    * Each rule has the form "verbs | API groups | resources | resource names", where "-" is the core group.
    */
-  const userWith = async (name: string, ...rules: string[]) => {
+  const createUserWithRules = async (name: string, ...rules: string[]) => {
     const rbacPath = '/apis/rbac.authorization.k8s.io/v1';
     await create(`${rbacPath}/clusterroles`, name, { rules: rules.map(parseRule) });
     await create(`${rbacPath}/clusterrolebindings`, name, {
@@ -40,16 +40,16 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
     return { name, groups: [] };
   };
   const writeRule = 'write | certificates.k8s.io | clustertrustbundles podcertificaterequests/status';
-  const writer = await userWith('writer', writeRule);
-  const signer = await userWith(
+  const writer = await createUserWithRules('writer', writeRule);
+  const signer = await createUserWithRules(
     'signer',
     writeRule,
     'attest sign | certificates.k8s.io | signers | example.com/*',
   );
 
   t.test('constrained impersonation allows only the named identity and requests', async (t) => {
-    await userWith('jane', 'read | - | pods secrets');
-    const user = await userWith(
+    await createUserWithRules('jane', 'read | - | pods secrets');
+    const user = await createUserWithRules(
       'deputy',
       'impersonate:user-info | authentication.k8s.io | users groups | jane system:masters',
       'impersonate-on:user-info:list | - | pods',
@@ -68,7 +68,7 @@ t.test('permissions of Kubernetes 1.36 and 1.37', async (t) => {
   });
 
   t.test('a pod may impersonate its own node', async (t) => {
-    const account = await userWith(
+    const account = await createUserWithRules(
       'system:serviceaccount:default:agent',
       'impersonate:associated-node | authentication.k8s.io | nodes',
       'impersonate-on:associated-node:list | - | services',

@@ -4,7 +4,7 @@ import { bootstrapBindings, bootstrapRoles } from '../../src/auth/bootstrap.js';
 import { eventually, startReadyServer } from '../harness.js';
 
 /**
- * Tests the default permissions of a new cluster. Each line of `table` has the form `identity: verbs:
+ * Tests the default permissions of a new cluster. Each line of `permissionTable` has the form `identity: verbs:
  * resources: yes|no` and tests every verb with every resource. A resource is `group/resource/subresource`,
  * where `-` is the core group, optionally with ` @namespace` or ` #name`. Paths begin with `/`.
  */
@@ -43,7 +43,7 @@ const identities: Readonly<Record<string, { user: string; groups: readonly strin
   member: { user: 'etcd-raft-0', groups: ['kubelab:etcd-members', 'system:authenticated'] },
 };
 
-const table = `
+const permissionTable = `
 nobody: get: /healthz /livez /readyz /version /version/: yes
 nobody: get: /api /apis /apis/apps /openapi/v2 /metrics /.well-known/openid-configuration /openid/v1/jwks: no
 nobody: get list: -/pods -/secrets -/nodes: no
@@ -177,27 +177,27 @@ node1: get list: apps/deployments -/namespaces rbac.authorization.k8s.io/roles@t
 `;
 
 interface PermissionCase {
-  readonly who: string;
+  readonly identity: string;
   readonly verb: string;
   readonly target: string;
   readonly allowed: boolean;
 }
 
-const permissionCases: PermissionCase[] = table
+const permissionCases: PermissionCase[] = permissionTable
   .trim()
   .split('\n')
   .flatMap((line) => {
     const match = /^(\w+): ([\w ]+): (.+): (yes|no)$/.exec(line);
     if (match === null) throw new Error(`not a line of the table: ${line}`);
-    const [, who = '', verbs = '', resources = '', expected] = match;
+    const [, identity = '', verbs = '', resources = '', expected] = match;
     return verbs
       .split(' ')
       .flatMap((verb) =>
-        resources.split(' ').map((target) => ({ who, verb, target, allowed: expected === 'yes' })),
+        resources.split(' ').map((target) => ({ identity, verb, target, allowed: expected === 'yes' })),
       );
   });
 
-function specOf(verb: string, target: string): object {
+function reviewSpec(verb: string, target: string): object {
   if (target.startsWith('/')) return { nonResourceAttributes: { verb, path: target } };
   const targetPattern =
     /^(?<group>[^/]+)\/(?<resource>[a-z]+)(\/(?<subresource>[a-z]+))?(@(?<namespace>[a-z-]+))?(#(?<name>.+))?$/;
@@ -277,16 +277,16 @@ t.test('permissions in a new cluster', async (t) => {
   await createObject(teamPath('pods'), pod);
   await createObject(teamPath('pods/mine/binding'), { target: { kind: 'Node', name: 'node-1' } });
 
-  const reviewAccess = async ({ who, verb, target }: Pick<PermissionCase, 'who' | 'verb' | 'target'>) => {
-    const spec = { ...identities[who], ...specOf(verb, target) };
+  const reviewAccess = async ({ identity, verb, target }: Pick<PermissionCase, 'identity' | 'verb' | 'target'>) => {
+    const spec = { ...identities[identity], ...reviewSpec(verb, target) };
     return createObject('/apis/authorization.k8s.io/v1/subjectaccessreviews', { spec });
   };
-  const nodeProbe = { who: 'node1', verb: 'get', target: '-/secrets@team#volume-secret' };
+  const nodeProbe = { identity: 'node1', verb: 'get', target: '-/secrets@team#volume-secret' };
   await eventually(
     'the objects are known',
     async () => (await reviewAccess(nodeProbe)).at('status.allowed') === true,
   );
-  const bindingProbe = { who: 'admin', verb: 'create', target: '-/secrets@team' };
+  const bindingProbe = { identity: 'admin', verb: 'create', target: '-/secrets@team' };
   await eventually(
     'the bindings are known',
     async () => (await reviewAccess(bindingProbe)).at('status.allowed') === true,
@@ -298,7 +298,7 @@ t.test('permissions in a new cluster', async (t) => {
     t.equal(
       response.at('status.allowed'),
       row.allowed,
-      `${row.who} ${row.verb} ${row.target}: ${response.at('status.reason') ?? ''}`,
+      `${row.identity} ${row.verb} ${row.target}: ${response.at('status.reason') ?? ''}`,
     );
   }
 });

@@ -54,8 +54,8 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
   t.strictSame(reconcileRole(partialRole, defaultRole).rules, [
     ...(makeRole(['get | - | pods', 'get | - | secrets', 'read | - | pods', 'get | - | nodes']).rules ?? []),
   ]);
-  const wider = makeRole(['* | - | *']);
-  t.equal(reconcileRole(wider, defaultRole), wider, 'a wider rule covers the wanted rules');
+  const widerRole = makeRole(['* | - | *']);
+  t.equal(reconcileRole(widerRole, defaultRole), widerRole, 'a wider rule covers the wanted rules');
   const protectedRole = makeRole([], { [autoupdateAnnotation]: 'false' });
   t.equal(reconcileRole(protectedRole, defaultRole), protectedRole);
   t.strictSame(
@@ -75,13 +75,13 @@ t.test('missing rules are added, additional ones kept, and protected roles not c
 t.test('permissions that an earlier release granted are revoked, and no others', async (t) => {
   const oldRole = makeRole(['create get update | a | b', 'get | - | secrets']);
   const defaultRole = makeRole(['create | a | b']);
-  const withdrawn = ['create get update | a | b'].map(parseRule);
+  const revokedRules = ['create get update | a | b'].map(parseRule);
   t.strictSame(
-    reconcileRole(oldRole, defaultRole, withdrawn).rules,
+    reconcileRole(oldRole, defaultRole, revokedRules).rules,
     ['get | - | secrets', 'create | a | b'].map(parseRule),
   );
   const protectedRole = makeRole(['create get update | a | b'], { [autoupdateAnnotation]: 'false' });
-  t.equal(reconcileRole(protectedRole, defaultRole, withdrawn), protectedRole);
+  t.equal(reconcileRole(protectedRole, defaultRole, revokedRules), protectedRole);
 
   const store = await openTestStore(createRealWorld({ host: 'test' }));
   const firstServer = await startReadyServer(store);
@@ -96,9 +96,9 @@ t.test('permissions that an earlier release granted are revoked, and no others',
   t.equal((await getBinding('kubelab:scenarios')).code, 200);
   const annSubject = { ...chaosSubject, name: 'ann' };
   t.equal((await createBinding({ metadata: { name: 'admin', labels }, subjects: [chaosSubject, annSubject] })).code, 201);
-  const third = await startReadyServer(store, 'apiserver-2');
+  const thirdServer = await startReadyServer(store, 'apiserver-2');
   t.strictSame((await getBinding('admin')).at('subjects'), [annSubject]);
-  for (const server of [third, secondServer, firstServer]) await server.stop();
+  for (const server of [thirdServer, secondServer, firstServer]) await server.stop();
 });
 
 t.test('a starting apiserver repairs the roles of its cluster', async (t) => {

@@ -128,20 +128,20 @@ t.test('tokens of service accounts', async (t) => {
     await call('POST', '/api/v1/nodes', { body: { metadata: { name: 'short' } } });
     const requestBoundToken = (kind: string, name: string) =>
       requestToken(server, 'passing', { boundObjectRef: { apiVersion: 'v1', kind, name } });
-    const [secret, nodeToken, unbound] = [
+    const [secretToken, nodeToken, unboundToken] = [
       await requestBoundToken('Secret', 'leash'),
       await requestBoundToken('Node', 'short'),
       await requestToken(server, 'passing'),
     ];
-    for (const token of [secret, nodeToken, unbound]) t.equal((await whoami(server, token)).code, 201);
+    for (const token of [secretToken, nodeToken, unboundToken]) t.equal((await whoami(server, token)).code, 201);
     await call('DELETE', '/api/v1/namespaces/default/secrets/leash');
-    await eventually('the secret is gone', async () => (await whoami(server, secret)).code === 401);
+    await eventually('the secret is gone', async () => (await whoami(server, secretToken)).code === 401);
     await call('DELETE', '/api/v1/nodes/short');
     await eventually('the node is gone', async () => (await whoami(server, nodeToken)).code === 401);
     await call('DELETE', `${serviceAccountsPath}/passing`);
-    await eventually('the account is gone', async () => (await whoami(server, unbound)).code === 401);
+    await eventually('the account is gone', async () => (await whoami(server, unboundToken)).code === 401);
     await createServiceAccount(server, 'passing');
-    t.equal((await whoami(server, unbound)).code, 401, 'a new account does not revive the token');
+    t.equal((await whoami(server, unboundToken)).code, 401, 'a new account does not revive the token');
   });
 
   t.test('expired, forged and malformed tokens are rejected', async (t) => {
@@ -155,28 +155,28 @@ t.test('tokens of service accounts', async (t) => {
       expires: nowSeconds + 600,
       id: 'x',
     };
-    const signed = (overrides: Partial<TokenClaims> = {}, key = signingKey, issuer = server.tokens.issuer) =>
+    const signWith = (overrides: Partial<TokenClaims> = {}, key = signingKey, issuer = server.tokens.issuer) =>
       signToken(key, issuer, { ...claims, ...overrides });
-    const validToken = signed();
+    const validToken = signWith();
     t.equal((await whoami(server, validToken)).code, 201);
     const [jwtHeader = '', jwtPayload = '', signature = ''] = validToken.split('.');
     const base64url = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
     const publicPem = String(signingKey.publicKey.export({ type: 'spki', format: 'pem' }));
-    const symmetric = `${base64url({ alg: 'HS256', kid: signingKey.kid })}.${jwtPayload}`;
-    const hmac = createHmac('sha256', publicPem).update(symmetric).digest('base64url');
+    const hmacInput = `${base64url({ alg: 'HS256', kid: signingKey.kid })}.${jwtPayload}`;
+    const hmac = createHmac('sha256', publicPem).update(hmacInput).digest('base64url');
     const forgedPayload = base64url({ ...JSON.parse(Buffer.from(jwtPayload, 'base64url').toString()), sub: 'root' });
-    const table: readonly (readonly [string, string])[] = [
-      ['expired', signed({ expires: nowSeconds - 1 })],
-      ['not valid yet', signed({ issuedAt: nowSeconds + 300 })],
-      ['for another audience', signed({ audiences: ['vault'] })],
-      ['without an audience', signed({ audiences: [] })],
-      ['from another issuer', signed({}, signingKey, 'https://elsewhere.example.com')],
-      ['signed with another key', signed({}, readSigningKey(generateSigningKeyPem()))],
-      ['for an unknown account', signed({ serviceAccount: { name: 'ghost', uid } })],
-      ['with the wrong account uid', signed({ serviceAccount: { name: 'robot', uid: 'other' } })],
+    const invalidTokens: readonly (readonly [string, string])[] = [
+      ['expired', signWith({ expires: nowSeconds - 1 })],
+      ['not valid yet', signWith({ issuedAt: nowSeconds + 300 })],
+      ['for another audience', signWith({ audiences: ['vault'] })],
+      ['without an audience', signWith({ audiences: [] })],
+      ['from another issuer', signWith({}, signingKey, 'https://elsewhere.example.com')],
+      ['signed with another key', signWith({}, readSigningKey(generateSigningKeyPem()))],
+      ['for an unknown account', signWith({ serviceAccount: { name: 'ghost', uid } })],
+      ['with the wrong account uid', signWith({ serviceAccount: { name: 'robot', uid: 'other' } })],
       ['unsigned', `${jwtHeader}.${jwtPayload}.`],
       ['without an algorithm', `${base64url({ alg: 'none' })}.${jwtPayload}.`],
-      ['signed with the public key', `${symmetric}.${hmac}`],
+      ['signed with the public key', `${hmacInput}.${hmac}`],
       ['with other claims', `${jwtHeader}.${forgedPayload}.${signature}`],
       ['cut off', validToken.slice(0, -8)],
       ['with four parts', `${validToken}.x`],
@@ -184,7 +184,7 @@ t.test('tokens of service accounts', async (t) => {
       ['very long', `${validToken}${'A'.repeat(12_000)}`],
       ['words', 'let-me-in'],
     ];
-    for (const [title, token] of table) {
+    for (const [title, token] of invalidTokens) {
       const response = await whoami(server, token);
       t.equal(response.code, 401, title);
       t.equal(response.at('message'), 'Unauthorized', title);
@@ -223,7 +223,7 @@ t.test('tokens of service accounts', async (t) => {
 
   t.test('a token from a Secret is valid as long as the Secret contains it', async (t) => {
     const legacyUid = await createServiceAccount(server, 'old');
-    const secrets = '/api/v1/namespaces/default/secrets';
+    const secretsPath = '/api/v1/namespaces/default/secrets';
     const serviceAccount = { name: 'old', uid: legacyUid };
     const token = signLegacyToken(server.tokens.keys.signingKey, {
       namespace: 'default',
@@ -231,7 +231,7 @@ t.test('tokens of service accounts', async (t) => {
       serviceAccount,
     });
     t.equal((await whoami(server, token)).code, 401, 'no such Secret');
-    await call('POST', secrets, {
+    await call('POST', secretsPath, {
       body: {
         metadata: { name: 'old-token', annotations: { 'kubernetes.io/service-account.name': 'old' } },
         type: 'kubernetes.io/service-account-token',
@@ -240,7 +240,7 @@ t.test('tokens of service accounts', async (t) => {
     });
     const selfReview = await whoami(server, token);
     t.match(selfReview.at('status.userInfo'), { username: 'system:serviceaccount:default:old', uid: legacyUid });
-    await call('PATCH', `${secrets}/old-token`, {
+    await call('PATCH', `${secretsPath}/old-token`, {
       headers: { 'content-type': 'application/merge-patch+json' },
       body: { data: { token: Buffer.from('another').toString('base64') } },
     });
@@ -248,9 +248,9 @@ t.test('tokens of service accounts', async (t) => {
   });
 
   t.test('a bootstrap token is a Secret in kube-system', async (t) => {
-    const secrets = '/api/v1/namespaces/kube-system/secrets';
+    const secretsPath = '/api/v1/namespaces/kube-system/secrets';
     const createBootstrapToken = (id: string, overrides: Record<string, string> = {}) =>
-      call('POST', secrets, {
+      call('POST', secretsPath, {
         body: {
           metadata: { name: `bootstrap-token-${id}` },
           type: 'bootstrap.kubernetes.io/token',

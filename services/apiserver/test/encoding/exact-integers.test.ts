@@ -28,11 +28,11 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   const thingsPath = '/apis/e.com/v1/namespaces/default/things';
   const send = (
     method: 'POST' | 'PUT' | 'PATCH',
-    to: string,
-    type: string,
+    urlPath: string,
+    contentType: string,
     text: string,
     options: CallOptions = {},
-  ) => server.call(method, to, { body: Buffer.from(text), headers: { 'content-type': type }, ...options });
+  ) => server.call(method, urlPath, { body: Buffer.from(text), headers: { 'content-type': contentType }, ...options });
   const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
   const crdJson = JSON.stringify(crd).replaceAll('"LARGE"', largeInt);
   const crdResponse = await send('POST', crdsPath, 'application/json', crdJson);
@@ -64,7 +64,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   );
 
   const [mergePatchType, jsonPatchType] = ['application/merge-patch+json', 'application/json-patch+json'];
-  for (const [type, patch, code, expectedId] of [
+  for (const [contentType, patch, code, expectedId] of [
     [mergePatchType, '{"metadata":{"labels":{"a":"b"}}}', 200, largeInt],
     [mergePatchType, `{"spec":{"id":${largeIntPlusOne}}}`, 200, largeIntPlusOne],
     [jsonPatchType, `[{"op":"test","path":"/spec/id","value":${largeInt}}]`, 422, largeIntPlusOne],
@@ -78,7 +78,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
     [mergePatchType, '{"spec":{"id":-1234567890123456780}}', 422, largeInt],
     [mergePatchType, `{"spec":{"set":[${largeInt},${largeInt}]}}`, 422, largeInt],
   ] as const) {
-    const response = await send('PATCH', `${thingsPath}/a`, type, patch);
+    const response = await send('PATCH', `${thingsPath}/a`, contentType, patch);
     t.equal(response.code, code, `${patch} ${response.text}`);
     t.match((await server.call('GET', `${thingsPath}/a`)).text, `"id":${expectedId}`, patch);
   }

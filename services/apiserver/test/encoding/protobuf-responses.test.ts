@@ -17,9 +17,9 @@ import { rawFields } from '../../src/protobuf/raw-fields.js';
 import { admin, eventually, pick, startServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
 
-const type = 'application/vnd.kubernetes.protobuf';
+const protobufType = 'application/vnd.kubernetes.protobuf';
 /** The Accept header that client-go sends for built-in kinds. */
-const accept = `${type},application/json`;
+const accept = `${protobufType},application/json`;
 const metadataParameters = 'as=PartialObjectMetadata;g=meta.k8s.io;v=v1';
 
 const toHex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
@@ -145,10 +145,10 @@ t.test('values of special types survive a protobuf round trip', async (t) => {
 t.test(
   'for a wrong type, the error names the field, and the next object is still encoded correctly',
   async (t) => {
-    const wrong = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: {}, spec: { replicas: 'x' } };
-    t.throws(() => encodeProtobuf(wrong), new ProtobufError('the field replicas is not an integer'));
+    const invalidDeployment = { apiVersion: 'apps/v1', kind: 'Deployment', metadata: {}, spec: { replicas: 'x' } };
+    t.throws(() => encodeProtobuf(invalidDeployment), new ProtobufError('the field replicas is not an integer'));
     t.throws(() => encodeProtobuf({ apiVersion: 'v1', kind: 'Nothing' }), ProtobufError);
-    const validDeployment = { ...wrong, spec: { replicas: 2 } };
+    const validDeployment = { ...invalidDeployment, spec: { replicas: 2 } };
     t.strictSame(pick(decodeProtobuf(encodeProtobuf(validDeployment)), 'spec.replicas'), 2);
   },
 );
@@ -206,10 +206,10 @@ t.test('a server responds in protobuf', async (t) => {
   await t.test(
     'get, create, update, patch, delete and lists give the same results as with JSON',
     async (t) => {
-      const sent = encodeProtobuf(makeConfigMap('a', { x: '1' }));
-      const createResponse = await call('POST', configMapsPath, { body: sent, headers: { accept, 'content-type': type } });
+      const requestBytes = encodeProtobuf(makeConfigMap('a', { x: '1' }));
+      const createResponse = await call('POST', configMapsPath, { body: requestBytes, headers: { accept, 'content-type': protobufType } });
       t.equal(createResponse.code, 201);
-      t.equal(createResponse.headers['content-type'], type);
+      t.equal(createResponse.headers['content-type'], protobufType);
       const jsonResponse = await call('GET', `${configMapsPath}/a`);
       t.strictSame(withoutZeros(decodeProtobuf(createResponse.bytes)), withoutZeros(jsonResponse.json));
       const getResponse = await call('GET', `${configMapsPath}/a`, { headers });
@@ -220,7 +220,7 @@ t.test('a server responds in protobuf', async (t) => {
       const patchResponse = await call('PATCH', `${configMapsPath}/a`, { body: { data: { y: '3' } }, headers: patchHeaders });
       t.strictSame(decodeProtobuf(patchResponse.bytes).data, { x: '2', y: '3' });
       const list = await call('GET', configMapsPath, { headers });
-      t.equal(list.headers['content-type'], type);
+      t.equal(list.headers['content-type'], protobufType);
       const decodedList = decodeList(list.bytes);
       // List at the same resourceVersion, because the apiserver's background writes keep raising it.
       const query = { resourceVersion: String(decodedList.resourceVersion), resourceVersionMatch: 'Exact' };
@@ -237,21 +237,21 @@ t.test('a server responds in protobuf', async (t) => {
 
   await t.test('errors are a Status in protobuf, if requested', async (t) => {
     const notFoundResponse = await call('GET', `${configMapsPath}/none`, { headers });
-    t.strictSame([notFoundResponse.code, notFoundResponse.headers['content-type']], [404, type]);
+    t.strictSame([notFoundResponse.code, notFoundResponse.headers['content-type']], [404, protobufType]);
     const jsonResponse = await call('GET', `${configMapsPath}/none`);
     t.strictSame(withoutZeros(decodeProtobuf(notFoundResponse.bytes)), withoutZeros(jsonResponse.json));
   });
 
   await t.test('the response has the preferred format of the client that the server supports', async (t) => {
     const negotiationCases: readonly (readonly [string, number, string])[] = [
-      [accept, 200, type],
-      [`application/json,${type}`, 200, 'application/json'],
-      [`${type};q=0.5,application/json;q=0.9`, 200, 'application/json'],
-      [`${type};q=0,application/json`, 200, 'application/json'],
-      [`${type};stream=watch`, 200, type],
-      [`${type};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1`, 200, type],
-      [`${type};as=Table;g=meta.k8s.io;v=v1,application/json`, 200, 'application/json'],
-      [`${type};as=Table;g=meta.k8s.io;v=v1`, 406, 'application/json'],
+      [accept, 200, protobufType],
+      [`application/json,${protobufType}`, 200, 'application/json'],
+      [`${protobufType};q=0.5,application/json;q=0.9`, 200, 'application/json'],
+      [`${protobufType};q=0,application/json`, 200, 'application/json'],
+      [`${protobufType};stream=watch`, 200, protobufType],
+      [`${protobufType};as=PartialObjectMetadataList;g=meta.k8s.io;v=v1`, 200, protobufType],
+      [`${protobufType};as=Table;g=meta.k8s.io;v=v1,application/json`, 200, 'application/json'],
+      [`${protobufType};as=Table;g=meta.k8s.io;v=v1`, 406, 'application/json'],
       ['application/cbor', 406, 'application/json'],
     ];
     for (const [wanted, code, expectedType] of negotiationCases) {
@@ -262,13 +262,13 @@ t.test('a server responds in protobuf', async (t) => {
 
   await t.test('clients can request PartialObjectMetadata', async (t) => {
     await call('POST', configMapsPath, { body: makeConfigMap('meta', { big: 'x'.repeat(100) }) });
-    const single = await call('GET', `${configMapsPath}/meta`, { headers: { accept: `${type};${metadataParameters}` } });
-    const object = decodeProtobuf(single.bytes);
+    const objectResponse = await call('GET', `${configMapsPath}/meta`, { headers: { accept: `${protobufType};${metadataParameters}` } });
+    const object = decodeProtobuf(objectResponse.bytes);
     t.strictSame([object.kind, object.apiVersion], ['PartialObjectMetadata', 'meta.k8s.io/v1']);
     t.equal(pick(object, 'metadata.name'), 'meta');
     t.notOk('data' in object);
     for (const version of ['v1', 'v1beta1']) {
-      const wanted = `${type};as=PartialObjectMetadataList;g=meta.k8s.io;v=${version}`;
+      const wanted = `${protobufType};as=PartialObjectMetadataList;g=meta.k8s.io;v=${version}`;
       const list = decodeList(
         (await call('GET', configMapsPath, { headers: { accept: wanted } })).bytes,
         version === 'v1' ? 2 : 1,
@@ -284,7 +284,7 @@ t.test('a server responds in protobuf', async (t) => {
   await t.test('a watch sends one frame per event', async (t) => {
     const configMaps = '/api/v1/namespaces/default/configmaps';
     const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
-    const stop = new AbortController();
+    const abortController = new AbortController();
     const query = {
       watch: 'true',
       fieldSelector: 'metadata.name=w',
@@ -303,13 +303,13 @@ t.test('a server responds in protobuf', async (t) => {
       trace: '00-00000000000000000000000000000001-0000000000000001-01',
       signal: AbortSignal.abort(),
     });
-    t.equal(abortedWatch.headers['content-type'], `${type};stream=watch`);
+    t.equal(abortedWatch.headers['content-type'], `${protobufType};stream=watch`);
     const stream = await transport.stream({
       method: 'GET',
       path: configMaps,
       query: { ...query, resourceVersion },
       headers,
-      signal: stop.signal,
+      signal: abortController.signal,
     });
     await call('POST', configMaps, { body: makeConfigMap('w', { x: '1' }) });
     await call('PUT', `${configMaps}/w`, { body: makeConfigMap('w', { x: '2' }) });
@@ -317,7 +317,7 @@ t.test('a server responds in protobuf', async (t) => {
     const receivedEvents: unknown[][] = [];
     for await (const { type: eventType, object } of decodeWatchFrames(stream)) {
       receivedEvents.push([eventType, object.kind, pick(object, 'data.x')]);
-      if (eventType === 'DELETED') stop.abort();
+      if (eventType === 'DELETED') abortController.abort();
     }
     t.strictSame(receivedEvents, [
       ['ADDED', 'ConfigMap', '1'],
@@ -334,7 +334,7 @@ t.test('a server responds in protobuf', async (t) => {
         allowWatchBookmarks: 'true',
         timeoutSeconds: '1',
       },
-      headers: { accept: `${type};${metadataParameters}` },
+      headers: { accept: `${protobufType};${metadataParameters}` },
       signal: new AbortController().signal,
     });
     for await (const { type: eventType, object } of decodeWatchFrames(initialEventsWatch)) {
@@ -385,21 +385,21 @@ t.test('a server responds in protobuf', async (t) => {
     };
     const createResponse = await call('POST', customPath, { body: object, headers });
     t.strictSame([createResponse.code, createResponse.headers['content-type']], [201, 'application/json']);
-    t.equal((await call('GET', customPath, { headers: { accept: type } })).code, 406);
-    const sent = { 'content-type': type };
-    t.equal((await call('POST', customPath, { body: encodeProtobuf(object), headers: sent })).code, 415);
-    const metadata = await call('GET', `${customPath}/x`, { headers: { accept: `${type};${metadataParameters}` } });
+    t.equal((await call('GET', customPath, { headers: { accept: protobufType } })).code, 406);
+    const protobufHeaders = { 'content-type': protobufType };
+    t.equal((await call('POST', customPath, { body: encodeProtobuf(object), headers: protobufHeaders })).code, 415);
+    const metadata = await call('GET', `${customPath}/x`, { headers: { accept: `${protobufType};${metadataParameters}` } });
     t.equal(pick(decodeProtobuf(metadata.bytes), 'metadata.name'), 'x');
   });
 });
 
 /** Decodes the parts of a list. */
 function decodeList(body: Uint8Array, itemsFieldNumber = 2) {
-  const unknown = new Map([...rawFields(body.subarray(4))].map((field) => [field.number, field.value]));
-  const typeMeta = [...rawFields(asBytes(unknown.get(1)))].map((field) =>
+  const envelope = new Map([...rawFields(body.subarray(4))].map((field) => [field.number, field.value]));
+  const typeMeta = [...rawFields(asBytes(envelope.get(1)))].map((field) =>
     Buffer.from(asBytes(field.value)).toString(),
   );
-  const fields = [...rawFields(asBytes(unknown.get(2)))];
+  const fields = [...rawFields(asBytes(envelope.get(2)))];
   // The metadata and the items are fields 1 and 2, in either order.
   const metadata = fields.find((field) => field.number === 3 - itemsFieldNumber)?.value;
   const version = [...rawFields(asBytes(metadata))].find((field) => field.number === 2)?.value;

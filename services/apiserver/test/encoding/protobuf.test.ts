@@ -18,16 +18,16 @@ import { decodeProtobuf } from '../../src/protobuf/decode.js';
 import { encodeProtobuf } from '../../src/protobuf/encode.js';
 import { messages } from '../../src/protobuf/generated/messages.js';
 
-const tag = (number: number, wireType: number) => {
+const encodeTag = (number: number, wireType: number) => {
   const value = number * 8 + wireType;
   return value < 128 ? [value] : [(value & 127) | 128, value >> 7];
 };
 /** Encodes a field: a number as a varint, and a string or buffer as length-delimited bytes. */
 const encodeField = (number: number, value: string | Buffer | number): Buffer => {
-  if (typeof value === 'number') return Buffer.from([...tag(number, 0), value]);
+  if (typeof value === 'number') return Buffer.from([...encodeTag(number, 0), value]);
   const bytes = Buffer.from(value);
   const length = bytes.length < 128 ? [bytes.length] : [(bytes.length & 127) | 128, bytes.length >> 7];
-  return Buffer.concat([Buffer.from([...tag(number, 2), ...length]), bytes]);
+  return Buffer.concat([Buffer.from([...encodeTag(number, 2), ...length]), bytes]);
 };
 const joinFields = (...fields: Buffer[]) => Buffer.concat(fields);
 /** Wraps a message in Kubernetes' envelope: the magic prefix and a runtime.Unknown. */
@@ -120,8 +120,8 @@ function objectTypeName(type: FieldType): string | undefined {
 
 t.test('every protobuf message has the same fields as its JSON schema, recursively', async (t) => {
   const visitedSchemas = new Set<string>();
-  const wrong: string[] = [];
-  const walk = (schema: string, key: string) => {
+  const mismatches: string[] = [];
+  const compareFields = (schema: string, key: string) => {
     if (visitedSchemas.has(schema)) return;
     visitedSchemas.add(schema);
     const fields = fieldsOf(key);
@@ -129,18 +129,18 @@ t.test('every protobuf message has the same fields as its JSON schema, recursive
       const protobufType = fields.get(name);
       const isTypeMeta = protobufType === undefined && ['apiVersion', 'kind'].includes(name);
       const nestedSchema = objectTypeName(type);
-      if (protobufType === undefined && !isTypeMeta) wrong.push(`${schema} has ${name}, ${key} has not`);
+      if (protobufType === undefined && !isTypeMeta) mismatches.push(`${schema} has ${name}, ${key} has not`);
       if (protobufType !== undefined && nestedSchema !== undefined)
-        walk(nestedSchema, findMessageKey(protobufType, key.split('.')[0] ?? '') ?? `no message ${protobufType}`);
+        compareFields(nestedSchema, findMessageKey(protobufType, key.split('.')[0] ?? '') ?? `no message ${protobufType}`);
     }
     for (const name of fields.keys())
-      if (!objectType(schema).has(name)) wrong.push(`${key} has ${name}, ${schema} has not`);
+      if (!objectType(schema).has(name)) mismatches.push(`${key} has ${name}, ${schema} has not`);
   };
   for (const kind of [...kinds, ...viewKinds]) {
     const group = kind.group === '' ? 'core' : kind.group.split('.')[0];
-    walk(kind.schema, `${group}/${kind.version}.${kind.kind}`);
+    compareFields(kind.schema, `${group}/${kind.version}.${kind.kind}`);
   }
-  t.strictSame(wrong, []);
+  t.strictSame(mismatches, []);
   t.ok(visitedSchemas.size > 400, `${visitedSchemas.size} types`);
 });
 

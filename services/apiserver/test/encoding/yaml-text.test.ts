@@ -131,16 +131,16 @@ t.test('written YAML is parsed to the same value, by the rules of YAML 1.1 and 1
   const property = fc.asyncProperty(value, async (generatedValue) => {
     const jsonValue: unknown = JSON.parse(JSON.stringify(generatedValue));
     for (const version of ['1.1', '1.2'] as const)
-      if (JSON.stringify(sorted(parse(yamlText(jsonValue), { version }))) !== JSON.stringify(sorted(jsonValue)))
+      if (JSON.stringify(sortKeys(parse(yamlText(jsonValue), { version }))) !== JSON.stringify(sortKeys(jsonValue)))
         throw new Error(yamlText(jsonValue));
   });
   await checkProperty(t, 'a value', property, 400);
 });
 
-function sorted(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(sorted);
+function sortKeys(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(sortKeys);
   if (typeof value !== 'object' || value === null) return value;
   return Object.entries(value)
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([key, field]) => [key, sorted(field)]);
+    .map(([key, field]) => [key, sortKeys(field)]);
 }

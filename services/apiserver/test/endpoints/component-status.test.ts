@@ -7,8 +7,8 @@ t.test('component statuses and bindings', async (t) => {
   const server = await startReadyServer();
   t.teardown(() => server.stop());
   const { call, world } = server;
-  const statuses = '/api/v1/componentstatuses';
-  const readCondition = async (name: string) => (await call('GET', `${statuses}/${name}`)).at('conditions.0');
+  const statusesPath = '/api/v1/componentstatuses';
+  const readCondition = async (name: string) => (await call('GET', `${statusesPath}/${name}`)).at('conditions.0');
 
   t.test('ComponentStatuses report health from the leader Leases and from etcd', async (t) => {
     t.match(await readCondition('etcd-0'), { type: 'Healthy', status: 'True', message: 'ok' });
@@ -29,7 +29,7 @@ t.test('component statuses and bindings', async (t) => {
       status: 'Unknown',
       error: /^the lease of kube-controller-manager-0 ran out \d+ s ago$/,
     });
-    const list = await call('GET', statuses);
+    const list = await call('GET', statusesPath);
     t.equal(list.at('kind'), 'ComponentStatusList');
     t.match(list.headers.warning, /v1 ComponentStatus is deprecated in v1.19\+/);
     const endpoints = await call('GET', '/api/v1/endpoints');
@@ -46,7 +46,7 @@ t.test('component statuses and bindings', async (t) => {
       ],
     });
     const accept = 'application/json;as=Table;v=v1;g=meta.k8s.io';
-    const table = await call('GET', statuses, { headers: { accept } });
+    const table = await call('GET', statusesPath, { headers: { accept } });
     t.match(table.json, {
       kind: 'Table',
       rows: [
@@ -55,9 +55,9 @@ t.test('component statuses and bindings', async (t) => {
         {},
       ],
     });
-    t.equal((await call('GET', `${statuses}/nobody`)).code, 404);
-    t.equal((await call('POST', statuses, { body: { metadata: { name: 'x' } } })).code, 405);
-    t.equal((await call('GET', statuses, { user: { name: 'reader', groups: [] } })).code, 403);
+    t.equal((await call('GET', `${statusesPath}/nobody`)).code, 404);
+    t.equal((await call('POST', statusesPath, { body: { metadata: { name: 'x' } } })).code, 405);
+    t.equal((await call('GET', statusesPath, { user: { name: 'reader', groups: [] } })).code, 403);
   });
 
   t.test("POST to /bindings binds the pod that the Binding's metadata names", async (t) => {

@@ -33,9 +33,9 @@ t.test('discovery and schema', async (t) => {
 
   t.test('every resource agrees with the published OpenAPI', async (t) => {
     const discoveredResources: string[] = [];
-    for (const served of groupVersions({})) {
-      const groupVersion = groupVersionOf(served);
-      const path = served.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
+    for (const servedVersion of groupVersions({})) {
+      const groupVersion = groupVersionOf(servedVersion);
+      const path = servedVersion.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
       for (const resource of asArray((await call('GET', path)).at('resources'))) {
         const name = String(pick(resource, 'name'));
         const scope = pick(resource, 'namespaced') === true ? 'namespaced' : 'cluster';
@@ -96,14 +96,14 @@ t.test('discovery and schema', async (t) => {
 
   t.test('every verb of every resource has an operation, in v2 and v3', async (t) => {
     const v3Paths = new Map<string, unknown>();
-    const v2 = await call('GET', '/openapi/v2');
-    t.match(v2.json, { swagger: '2.0', info: { title: 'Kubernetes' } });
-    for (const served of groupVersions({})) {
-      const name = `${served.group === '' ? 'api' : 'apis'}/${groupVersionOf(served)}`;
+    const v2Document = await call('GET', '/openapi/v2');
+    t.match(v2Document.json, { swagger: '2.0', info: { title: 'Kubernetes' } });
+    for (const servedVersion of groupVersions({})) {
+      const name = `${servedVersion.group === '' ? 'api' : 'apis'}/${groupVersionOf(servedVersion)}`;
       v3Paths.set(name, (await call('GET', `/openapi/v3/${name}`)).at('paths'));
-      for (const kind of served.kinds) {
+      for (const kind of servedVersion.kinds) {
         const collectionPath = `/${name}${kind.namespaced ? '/namespaces/{namespace}' : ''}/${kind.resource}`;
-        for (const paths of [v3Paths.get(name), v2.at('paths')]) {
+        for (const paths of [v3Paths.get(name), v2Document.at('paths')]) {
           const actions = [collectionPath, `${collectionPath}/{name}`].flatMap((path) =>
             Object.values(propertiesOf(propertiesOf(paths)[path])).map((operation) =>
               pick(operation, 'x-kubernetes-action'),
@@ -121,7 +121,7 @@ t.test('discovery and schema', async (t) => {
         }
       }
     }
-    const patchOperation = fieldAt(v2, 'paths', '/apis/apps/v1/namespaces/{namespace}/deployments/{name}', 'patch');
+    const patchOperation = fieldAt(v2Document, 'paths', '/apis/apps/v1/namespaces/{namespace}/deployments/{name}', 'patch');
     t.strictSame(pick(patchOperation, 'x-kubernetes-group-version-kind'), {
       group: 'apps',
       version: 'v1',
@@ -140,15 +140,15 @@ t.test('discovery and schema', async (t) => {
       [...referencedDefinitions].filter((name) => propertiesOf(definitions)[name] === undefined),
       [],
     );
-    for (const served of groupVersions({})) {
-      const name = `${served.group === '' ? 'api' : 'apis'}/${groupVersionOf(served)}`;
+    for (const servedVersion of groupVersions({})) {
+      const name = `${servedVersion.group === '' ? 'api' : 'apis'}/${groupVersionOf(servedVersion)}`;
       const document = await call('GET', `/openapi/v3/${name}`);
       const schemas = propertiesOf(document.at('components.schemas'));
       const referencedSchemas = new Set(
-        [...document.text.matchAll(/"#\/components\/schemas\/([^"]+)"/g)].map(([, to = '']) => to),
+        [...document.text.matchAll(/"#\/components\/schemas\/([^"]+)"/g)].map(([, schemaName = '']) => schemaName),
       );
       t.strictSame(
-        [...referencedSchemas].filter((to) => propertiesOf(schemas)[to] === undefined),
+        [...referencedSchemas].filter((schemaName) => propertiesOf(schemas)[schemaName] === undefined),
         [],
         name,
       );

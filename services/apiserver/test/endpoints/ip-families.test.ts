@@ -15,7 +15,7 @@ const externalNameSpec = { type: 'ExternalName', externalName: 'a.b' };
  */
 type FamilyCase = readonly [spec: object, expected: readonly [string, readonly string[], number] | string];
 
-const singleStack: readonly FamilyCase[] = [
+const singleStackCases: readonly FamilyCase[] = [
   [{ selector }, ['SingleStack', ['IPv4'], 1]],
   [{ selector, ipFamilyPolicy: 'PreferDualStack' }, ['PreferDualStack', ['IPv4'], 1]],
   [
@@ -101,7 +101,7 @@ async function checkCases(t: Test, { call }: TestServer, cases: readonly FamilyC
 t.test('with one service range, Services have the IP families of a single-stack cluster', async (t) => {
   const server = await startReadyServer();
   t.teardown(() => server.stop());
-  await checkCases(t, server, singleStack);
+  await checkCases(t, server, singleStackCases);
 
   await t.test('a stored Service with only `clusterIP` keeps its address', async (t) => {
     const { call, store } = server;
@@ -110,9 +110,9 @@ t.test('with one service range, Services have the IP families of a single-stack 
     });
     const key = objectKey(serviceKind, 'default', 'old');
     const { kvs } = await store.range({ key });
-    const stored = JSON.parse(Buffer.from(kvs[0]?.value ?? []).toString());
-    for (const name of ['clusterIPs', 'ipFamilies', 'ipFamilyPolicy']) delete stored.spec[name];
-    const value = Buffer.from(JSON.stringify(stored));
+    const storedService = JSON.parse(Buffer.from(kvs[0]?.value ?? []).toString());
+    for (const name of ['clusterIPs', 'ipFamilies', 'ipFamilyPolicy']) delete storedService.spec[name];
+    const value = Buffer.from(JSON.stringify(storedService));
     await store.txn({ compare: [], success: [{ type: 'put', key, value }], failure: [] });
     const body = { metadata: { labels: { a: 'b' } } };
     const patchResponse = await call('PATCH', `${servicesPath}/old`, { body, headers: mergePatchHeaders });
@@ -142,22 +142,22 @@ t.test('in a dual-stack cluster', async (t) => {
     t.equal(dualStackResponse.at('spec.clusterIP'), primaryIp);
     const secondaryIp = dualStackResponse.at('spec.clusterIPs.1');
     t.match(secondaryIp, /^fd00:96::/);
-    const taken = await createService('two', { clusterIP: secondaryIp });
-    t.match(messageOf(taken), /provided IP is already allocated$/);
+    const duplicateIpResponse = await createService('two', { clusterIP: secondaryIp });
+    t.match(messageOf(duplicateIpResponse), /provided IP is already allocated$/);
 
-    const shorter = await patchService('one', { clusterIPs: [primaryIp] });
-    t.match(messageOf(shorter), /must be 'SingleStack' to release the secondary cluster IP$/);
-    const swapped = await patchService('one', {
+    const withoutSecondIp = await patchService('one', { clusterIPs: [primaryIp] });
+    t.match(messageOf(withoutSecondIp), /must be 'SingleStack' to release the secondary cluster IP$/);
+    const swapResponse = await patchService('one', {
       clusterIP: secondaryIp,
       clusterIPs: [secondaryIp, primaryIp],
       ipFamilies: ['IPv6', 'IPv4'],
     });
-    t.equal(swapped.code, 422);
-    t.match(messageOf(swapped), /may not change once set/);
+    t.equal(swapResponse.code, 422);
+    t.match(messageOf(swapResponse), /may not change once set/);
 
-    const single = await patchService('one', { ipFamilyPolicy: 'SingleStack' });
+    const singleStackResponse = await patchService('one', { ipFamilyPolicy: 'SingleStack' });
     t.strictSame(
-      [...familiesOf(single), single.at('spec.clusterIPs.0')],
+      [...familiesOf(singleStackResponse), singleStackResponse.at('spec.clusterIPs.0')],
       ['SingleStack', ['IPv4'], 1, primaryIp],
     );
     t.equal((await createService('two', { clusterIP: secondaryIp })).code, 201, 'the second address is free again');

@@ -16,8 +16,8 @@ import { samples } from '../samples.js';
 
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
-const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
-const served = [...kinds, ...viewKinds];
+const tableHeaders = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
+const servedKinds = [...kinds, ...viewKinds];
 
 const keyOf = (kind: KindInfo) => `${groupVersionOf(kind)} ${kind.kind}`;
 const errorOf = (response: ApiResult) => (response.code < 300 ? '' : `${response.code} ${response.text}`);
@@ -45,9 +45,9 @@ function isTable(value: unknown): value is TableResponse {
  */
 async function watchUntilDeleted(server: TestServer, path: string, resourceVersion: string, name: string) {
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
-  const stop = new AbortController();
+  const abortController = new AbortController();
   const query = { watch: 'true', resourceVersion, fieldSelector: `metadata.name=${name}` };
-  const stream = await transport.stream({ method: 'GET', path, query, signal: stop.signal });
+  const stream = await transport.stream({ method: 'GET', path, query, signal: abortController.signal });
   const types: string[] = [];
   const versions = new Set<unknown>();
   for await (const { bytes } of stream)
@@ -55,7 +55,7 @@ async function watchUntilDeleted(server: TestServer, path: string, resourceVersi
       const event: unknown = JSON.parse(line);
       types.push(String(pick(event, 'type')));
       versions.add(pick(event, 'object.apiVersion'));
-      if (types.at(-1) === 'DELETED') stop.abort();
+      if (types.at(-1) === 'DELETED') abortController.abort();
     }
   return { types: [...new Set(types)], versions: [...versions] };
 }
@@ -65,7 +65,7 @@ t.test('every kind', async (t) => {
   t.teardown(() => server.stop());
   const { call } = server;
 
-  for (const kind of served) {
+  for (const kind of servedKinds) {
     t.test(keyOf(kind), async (t) => {
       const sample = samples[keyOf(kind)] ?? samples[kind.kind];
       if (sample === undefined) throw new Error(`no sample of ${keyOf(kind)}`);
@@ -118,12 +118,12 @@ t.test('every kind', async (t) => {
       );
 
       if (kind.hasStatus && sampleStatus !== undefined) {
-        const status = await call('PATCH', `${path}/status`, {
+        const statusResponse = await call('PATCH', `${path}/status`, {
           body: { status: sampleStatus },
           headers: mergePatchHeaders,
         });
-        t.equal(errorOf(status), '', 'status');
-        t.match(status.at('status'), sampleStatus);
+        t.equal(errorOf(statusResponse), '', 'status');
+        t.match(statusResponse.at('status'), sampleStatus);
         const mainResourcePatch = await call('PATCH', path, { body: { status: null }, headers: mergePatchHeaders });
         t.match(mainResourcePatch.at('status'), sampleStatus, 'status is written through /status alone');
       }
@@ -132,15 +132,15 @@ t.test('every kind', async (t) => {
       t.match(listResponse.json, { kind: kind.listKind, apiVersion: groupVersionOf(kind) });
       t.equal(listResponse.at('items.0.metadata.name'), name);
       const tableResponse = (
-        await call('GET', collectionPath, { headers: table, query: { labelSelector: 'patched=yes' } })
+        await call('GET', collectionPath, { headers: tableHeaders, query: { labelSelector: 'patched=yes' } })
       ).json;
       if (!isTable(tableResponse)) throw new Error('no table');
       const columns = tableResponse.columnDefinitions.map((column) => ({
         ...column,
         name: column.name.replaceAll(' ', '-'),
       }));
-      const columnNames = (wide: boolean) =>
-        columns.filter((column) => column.priority > 0 === wide).map((column) => column.name);
+      const columnNames = (isWide: boolean) =>
+        columns.filter((column) => column.priority > 0 === isWide).map((column) => column.name);
       const headerLine = [columnNames(false).join(' '), columnNames(true).join(' ')]
         .filter((part) => part !== '')
         .join(' | ');

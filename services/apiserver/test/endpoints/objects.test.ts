@@ -71,10 +71,10 @@ t.test('objects', async (t) => {
     const body = { metadata: { name: 'a', resourceVersion: '1' }, data: { x: '2' } };
     const staleUpdate = await call('PUT', `${configMapsPath}/a`, { body });
     t.match(statusOf(staleUpdate), { code: 409, reason: 'Conflict', message: /the object has been modified/ });
-    const unconditional = await call('PUT', `${configMapsPath}/a`, {
+    const unconditionalUpdate = await call('PUT', `${configMapsPath}/a`, {
       body: { metadata: { name: 'a' }, data: { x: '2' } },
     });
-    t.equal(unconditional.at('data.x'), '2');
+    t.equal(unconditionalUpdate.at('data.x'), '2');
   });
 
   t.test('a patch that conflicts with another write is retried on the updated object', async (t) => {
@@ -108,11 +108,11 @@ t.test('objects', async (t) => {
     t.equal((await patch('', { status: { replicas: 7 } })).at('status.replicas'), undefined);
     const status = await patch('/status', { spec: { replicas: 9 }, status: { replicas: 7 } });
     t.match(status.json, { metadata: { generation: 2 }, spec: { replicas: 2 }, status: { replicas: 7 } });
-    const scaled = await call('PATCH', `${deploymentsPath}/web/scale`, {
+    const scaleResponse = await call('PATCH', `${deploymentsPath}/web/scale`, {
       body: { spec: { replicas: 5 } },
       headers: mergePatchHeaders,
     });
-    t.match(scaled.json, { kind: 'Scale', apiVersion: 'autoscaling/v1', spec: { replicas: 5 } });
+    t.match(scaleResponse.json, { kind: 'Scale', apiVersion: 'autoscaling/v1', spec: { replicas: 5 } });
   });
 
   t.test('an object stays until its last finalizer is removed', async (t) => {
@@ -132,8 +132,8 @@ t.test('objects', async (t) => {
 
   t.test('propagation policies become finalizers, and preconditions are enforced', async (t) => {
     await call('POST', configMapsPath, { body: { metadata: { name: 'owner' } } });
-    const wrong = await call('DELETE', `${configMapsPath}/owner`, { body: { preconditions: { uid: 'other' } } });
-    t.match(statusOf(wrong), { code: 409, message: /the UID in the precondition \(other\) does not match/ });
+    const wrongUidResponse = await call('DELETE', `${configMapsPath}/owner`, { body: { preconditions: { uid: 'other' } } });
+    t.match(statusOf(wrongUidResponse), { code: 409, message: /the UID in the precondition \(other\) does not match/ });
     const deleteResponse = await call('DELETE', `${configMapsPath}/owner`, {
       body: { propagationPolicy: 'Foreground' },
     });
@@ -186,8 +186,8 @@ t.test('objects', async (t) => {
     const createResponse = await call('POST', servicesPath, { body: makeService('one', { type: 'NodePort' }) });
     const [ip, port] = [createResponse.at('spec.clusterIP'), createResponse.at('spec.ports.0.nodePort')];
     t.match(ip, /^127\.96\./);
-    const same = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
-    t.match(statusOf(same), { code: 422, message: /provided IP is already allocated/ });
+    const duplicateIp = await call('POST', servicesPath, { body: makeService('two', { clusterIP: ip }) });
+    t.match(statusOf(duplicateIp), { code: 422, message: /provided IP is already allocated/ });
     const dryRunCreate = (spec: unknown) =>
       call('POST', servicesPath, { body: { metadata: { name: 'two' }, spec }, query: { dryRun: 'All' } });
     t.equal((await dryRunCreate({ clusterIP: ip, ports: [{ port: 80 }] })).code, 201);
@@ -238,11 +238,11 @@ t.test('objects', async (t) => {
       statusOf(await call('PATCH', `${servicesPath}/balanced`, trafficPolicyPatch('Local', { healthCheckNodePort: 30_000 }))),
       { code: 422, message: /spec.healthCheckNodePort: Forbidden: field is immutable/ },
     );
-    const taken = makeService('taken', { type: 'NodePort', ports: [{ port: 1, nodePort: healthCheckPort }] });
-    t.match(statusOf(await call('POST', servicesPath, { body: taken })), { message: /already allocated/ });
+    const conflictingService = makeService('taken', { type: 'NodePort', ports: [{ port: 1, nodePort: healthCheckPort }] });
+    t.match(statusOf(await call('POST', servicesPath, { body: conflictingService })), { message: /already allocated/ });
     const clusterPolicy = await call('PATCH', `${servicesPath}/balanced`, trafficPolicyPatch('Cluster'));
     t.equal(clusterPolicy.at('spec.healthCheckNodePort'), undefined);
-    t.equal((await call('POST', servicesPath, { body: taken })).code, 201, 'the port is free again');
+    t.equal((await call('POST', servicesPath, { body: conflictingService })).code, 201, 'the port is free again');
     const externalNamePatch = { spec: { type: 'ExternalName', externalName: 'a.b' } };
     const asExternalName = await call('PATCH', `${servicesPath}/balanced`, { body: externalNamePatch, headers: mergePatchHeaders });
     t.equal(asExternalName.code, 200, asExternalName.text);
@@ -335,8 +335,8 @@ t.test('objects', async (t) => {
       await requestLogs({ limitBytes: '0' }),
       invalidOptionsError('limitBytes: Invalid value: 0: must be greater than 0'),
     );
-    const tail = await requestLogs({ tailLines: '-1' });
-    t.strictSame(tail, invalidOptionsError('tailLines: Invalid value: -1: must be greater than or equal to 0'));
+    const negativeTailResult = await requestLogs({ tailLines: '-1' });
+    t.strictSame(negativeTailResult, invalidOptionsError('tailLines: Invalid value: -1: must be greater than or equal to 0'));
     const bothSinceResult = await requestLogs({ sinceSeconds: '1', sinceTime: '2026-01-02T03:04:05Z' });
     t.equal(bothSinceResult[0], 422);
     t.match(bothSinceResult[1], /at most one of `sinceTime` or `sinceSeconds` may be specified/);
@@ -357,10 +357,10 @@ t.test('objects', async (t) => {
 
   t.test('unknown fields cause an error, a warning or nothing, as requested', async (t) => {
     const body = { ...makePod('strict'), spec: { ...makePod('').spec, foo: 1 } };
-    const strict = await call('POST', podsPath, { body, query: { fieldValidation: 'Strict', dryRun: 'All' } });
-    t.match(statusOf(strict), { code: 400, message: /strict decoding error: unknown field "spec.foo"/ });
-    const warned = await call('POST', podsPath, { body, query: { dryRun: 'All' } });
-    t.match(warned.headers.warning, '299 - "unknown field \\"spec.foo\\""');
+    const strictResponse = await call('POST', podsPath, { body, query: { fieldValidation: 'Strict', dryRun: 'All' } });
+    t.match(statusOf(strictResponse), { code: 400, message: /strict decoding error: unknown field "spec.foo"/ });
+    const warnResponse = await call('POST', podsPath, { body, query: { dryRun: 'All' } });
+    t.match(warnResponse.headers.warning, '299 - "unknown field \\"spec.foo\\""');
   });
 });
 
@@ -378,7 +378,7 @@ t.test('two apiservers with the same store never assign an address twice', async
 
 t.test('a pod whose sidecar exited after its containers has succeeded', async (t) => {
   const sidecar = { name: 's', restartPolicy: 'Always' };
-  const terminated = (name: string, exitCode: number, reason: string) => ({
+  const terminatedStatus = (name: string, exitCode: number, reason: string) => ({
     name,
     image: '',
     imageID: '',
@@ -390,8 +390,8 @@ t.test('a pod whose sidecar exited after its containers has succeeded', async (t
   const status = {
     phase: 'Succeeded',
     conditions: [{ type: 'Initialized', status: 'True' }],
-    initContainerStatuses: [terminated('s', 143, 'Error')],
-    containerStatuses: [terminated('c', 0, 'Completed')],
+    initContainerStatuses: [terminatedStatus('s', 143, 'Error')],
+    containerStatuses: [terminatedStatus('c', 0, 'Completed')],
   };
   const spec = { initContainers: [sidecar], containers: [{ name: 'c' }] };
   const finishedPod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec, status };

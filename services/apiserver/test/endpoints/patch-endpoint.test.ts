@@ -8,7 +8,7 @@ const configMapsPath = '/api/v1/namespaces/default/configmaps';
 const toBytes = (value: unknown) =>
   new TextEncoder().encode(typeof value === 'string' ? value : JSON.stringify(value));
 
-const types = {
+const contentTypes = {
   json: 'application/json-patch+json',
   merge: 'application/merge-patch+json',
   strategic: 'application/strategic-merge-patch+json',
@@ -19,7 +19,7 @@ const types = {
 /** One PATCH request against a fresh ConfigMap, with the expected response. */
 interface PatchCase {
   readonly name: string;
-  readonly type: keyof typeof types;
+  readonly type: keyof typeof contentTypes;
   readonly body: unknown;
   readonly query?: Readonly<Record<string, string>>;
   /** Name of the object to patch. The default is `a`, which has `data: { k: '1' }`. */
@@ -260,7 +260,7 @@ for (const patchCase of patchCases) {
     await call('POST', configMapsPath, { body: { metadata: { name: 'a' }, data: { k: '1' } } });
     const response = await call('PATCH', `${configMapsPath}/${patchCase.objectName ?? 'a'}`, {
       body: toBytes(patchCase.body),
-      headers: { 'content-type': types[patchCase.type] },
+      headers: { 'content-type': contentTypes[patchCase.type] },
       ...(patchCase.query === undefined ? {} : { query: patchCase.query }),
     });
     t.equal(response.code, patchCase.code, response.text);

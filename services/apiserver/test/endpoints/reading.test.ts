@@ -6,7 +6,7 @@ import { createInProcessTransport } from '../../src/index.js';
 import { type ApiResult, admin, pick, startReadyServer, type TestServer } from '../harness.js';
 
 const configMapsPath = '/api/v1/namespaces/reading/configmaps';
-const tableOf = (version: string) => `application/json;as=Table;v=${version};g=meta.k8s.io`;
+const tableMediaType = (version: string) => `application/json;as=Table;v=${version};g=meta.k8s.io`;
 const metadataMediaType = (kind: string) => `application/json;as=${kind};v=v1;g=meta.k8s.io`;
 
 /**
@@ -126,22 +126,22 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ],
   [
     'a continue token of an unknown version',
-    () => ({ continue: token({ v: 'v0', rv: 1, start: 'a' }) }),
+    () => ({ continue: continueToken({ v: 'v0', rv: 1, start: 'a' }) }),
     [400, /server does not recognize this encoded version$/],
   ],
   [
     'a continue token with revision 0',
-    () => ({ continue: token({ v: 'meta.k8s.io/v1', rv: 0, start: 'a' }) }),
+    () => ({ continue: continueToken({ v: 'meta.k8s.io/v1', rv: 0, start: 'a' }) }),
     [400, /incorrect encoded start resourceVersion/],
   ],
   [
     'a continue token without a start key',
-    () => ({ continue: token({ v: 'meta.k8s.io/v1', rv: 5, start: '' }) }),
+    () => ({ continue: continueToken({ v: 'meta.k8s.io/v1', rv: 5, start: '' }) }),
     [400, /encoded start key empty/],
   ],
   [
     'a continue token for the latest revision',
-    () => ({ continue: token({ v: 'meta.k8s.io/v1', rv: -1, start: 'c1' }) }),
+    () => ({ continue: continueToken({ v: 'meta.k8s.io/v1', rv: -1, start: 'c1' }) }),
     ['c2', 'c3'],
   ],
   ['labels', () => ({ labelSelector: 'odd' }), ['c1', 'c3']],
@@ -168,7 +168,7 @@ const getCases: readonly (readonly [string, QueryBuilder, number | readonly [num
 ];
 
 /** Watches that end after a second, with their expected events or error. */
-const watches: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = [
+const watchCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = [
   ['unset', () => ({}), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
   ['0', () => ({ resourceVersion: '0' }), ['ADDED c1', 'ADDED c2', 'ADDED c3']],
   ['n', ({ old }) => ({ resourceVersion: old }), ['ADDED c3']],
@@ -232,7 +232,7 @@ const watches: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = [
   ['labels', () => ({ labelSelector: 'odd' }), ['ADDED c1', 'ADDED c3']],
 ];
 
-function token(value: object): string {
+function continueToken(value: object): string {
   return Buffer.from(JSON.stringify(value)).toString('base64url');
 }
 
@@ -317,7 +317,7 @@ t.test('reading', async (t) => {
 
   t.test('watches', async (t) => {
     await Promise.all(
-      watches.map(async ([name, query, expected]) => {
+      watchCases.map(async ([name, query, expected]) => {
         const { code, lines, text } = await collectWatch(server, query(revisions));
         if (!isFailure(expected)) return t.strictSame(lines, expected, name);
         t.equal(code, expected[0], name);
@@ -341,28 +341,28 @@ t.test('reading', async (t) => {
 
   t.test('remainingItemCount is set, except with selectors', async (t) => {
     t.equal((await call('GET', configMapsPath, { query: { limit: '1' } })).at('metadata.remainingItemCount'), 2);
-    const selected = await call('GET', configMapsPath, { query: { limit: '1', labelSelector: 'odd' } });
-    t.equal(selected.at('metadata.remainingItemCount'), undefined);
-    t.type(selected.at('metadata.continue'), 'string');
+    const filteredPage = await call('GET', configMapsPath, { query: { limit: '1', labelSelector: 'odd' } });
+    t.equal(filteredPage.at('metadata.remainingItemCount'), undefined);
+    t.type(filteredPage.at('metadata.continue'), 'string');
     const secondPage = await call('GET', configMapsPath, { query: { limit: '1', continue: revisions.continue } });
     t.equal(secondPage.at('metadata.remainingItemCount'), 1);
     t.equal(secondPage.at('metadata.resourceVersion'), now);
   });
 
   t.test('a forged continue token cannot reach another collection', async (t) => {
-    const secrets = '/api/v1/namespaces/reading/secrets';
-    await call('POST', secrets, { body: { metadata: { name: 's' } } });
+    const secretsPath = '/api/v1/namespaces/reading/secrets';
+    await call('POST', secretsPath, { body: { metadata: { name: 's' } } });
     const start = '../../secrets/reading/';
     for (const rv of [-1, Number(revisions.now)]) {
       const response = await call('GET', configMapsPath, {
-        query: { continue: token({ v: 'meta.k8s.io/v1', rv, start }) },
+        query: { continue: continueToken({ v: 'meta.k8s.io/v1', rv, start }) },
       });
       t.notMatch(response.text, '"Secret"');
     }
   });
 
   t.test('formats: tables with or without objects, metadata only, YAML, indented', async (t) => {
-    const listRowKinds = async (includeObject: string, accept = tableOf('v1')) =>
+    const listRowKinds = async (includeObject: string, accept = tableMediaType('v1')) =>
       itemsOf(await call('GET', configMapsPath, { headers: { accept }, query: { includeObject } }), 'rows').map((row) =>
         pick(row, 'object.kind'),
       );
@@ -370,24 +370,24 @@ t.test('reading', async (t) => {
     t.strictSame(await listRowKinds(''), Array(3).fill('PartialObjectMetadata'));
     t.strictSame(await listRowKinds('Metadata'), Array(3).fill('PartialObjectMetadata'));
     t.strictSame(await listRowKinds('Object'), Array(3).fill('ConfigMap'));
-    const wrong = await call('GET', configMapsPath, {
-      headers: { accept: tableOf('v1') },
+    const invalidOptionResponse = await call('GET', configMapsPath, {
+      headers: { accept: tableMediaType('v1') },
       query: { includeObject: 'All' },
     });
-    t.match([wrong.code, wrong.at('message')], [400, /must be 'Metadata', 'Object', 'None', or empty/]);
-    const betaTable = await call('GET', configMapsPath, { headers: { accept: tableOf('v1beta1') } });
+    t.match([invalidOptionResponse.code, invalidOptionResponse.at('message')], [400, /must be 'Metadata', 'Object', 'None', or empty/]);
+    const betaTable = await call('GET', configMapsPath, { headers: { accept: tableMediaType('v1beta1') } });
     t.equal(betaTable.at('apiVersion'), 'meta.k8s.io/v1beta1');
-    t.equal((await call('GET', configMapsPath, { headers: { accept: tableOf('v9') } })).code, 406);
+    t.equal((await call('GET', configMapsPath, { headers: { accept: tableMediaType('v9') } })).code, 406);
     const metadataList = await call('GET', configMapsPath, { headers: { accept: metadataMediaType('PartialObjectMetadataList') } });
     t.match(metadataList.json, {
       kind: 'PartialObjectMetadataList',
       items: [{ kind: 'PartialObjectMetadata', metadata: { name: 'c1' } }],
     });
     t.notMatch(metadataList.text, '"data"');
-    const single = await call('GET', `${configMapsPath}/c1`, {
+    const metadataObject = await call('GET', `${configMapsPath}/c1`, {
       headers: { accept: metadataMediaType('PartialObjectMetadata') },
     });
-    t.match(single.json, { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1' });
+    t.match(metadataObject.json, { kind: 'PartialObjectMetadata', apiVersion: 'meta.k8s.io/v1' });
     const yamlList = await call('GET', configMapsPath, {
       headers: { accept: 'application/json;q=0.5, application/yaml' },
     });
@@ -430,7 +430,7 @@ t.test('reading', async (t) => {
       ['l1', 'l2', 'l3', 'l4'],
     );
     const formatHeaders: readonly Query[] = [
-      { accept: tableOf('v1') },
+      { accept: tableMediaType('v1') },
       { accept: 'application/yaml' },
       { 'user-agent': 'curl/8' },
     ];
@@ -449,15 +449,15 @@ t.test('requests such as reviews cannot be displayed as tables', async (t) => {
   const body = { spec: { resourceAttributes: { verb: 'get', resource: 'pods' } } };
   const accountsPath = '/api/v1/namespaces/default/serviceaccounts';
   await server.call('POST', accountsPath, { body: { metadata: { name: 'one' } } });
-  const accept = tableOf('v1');
-  for (const [target, sent] of [
+  const accept = tableMediaType('v1');
+  for (const [target, requestBody] of [
     [reviewPath, body],
     [`${accountsPath}/one/token`, { spec: {} }],
   ] as const) {
-    const rejection = await server.call('POST', target, { body: sent, headers: { accept } });
+    const rejection = await server.call('POST', target, { body: requestBody, headers: { accept } });
     t.match([rejection.code, rejection.at('reason')], [406, 'NotAcceptable'], target);
     const fallbackResponse = await server.call('POST', target, {
-      body: sent,
+      body: requestBody,
       headers: { accept: `${accept},application/json` },
     });
     t.equal(fallbackResponse.code, 201, 'the server falls back to the next accepted format');

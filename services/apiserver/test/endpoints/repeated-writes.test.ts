@@ -57,10 +57,10 @@ t.test('repeated and concurrent writes', async (t) => {
   });
 
   await t.test('deletions honour a limit and a precondition in the query', async (t) => {
-    const secrets = `${namespacePath}/secrets`;
-    for (const name of 'ab') await call('POST', secrets, { body: { metadata: { name } } });
-    await call('DELETE', secrets, { query: { limit: '1' } });
-    t.equal((await call('DELETE', `${secrets}/b`, { query: { uid: 'other' } })).code, 409);
-    t.equal((await call('GET', secrets)).at('items.0.metadata.name'), 'b');
+    const secretsPath = `${namespacePath}/secrets`;
+    for (const name of 'ab') await call('POST', secretsPath, { body: { metadata: { name } } });
+    await call('DELETE', secretsPath, { query: { limit: '1' } });
+    t.equal((await call('DELETE', `${secretsPath}/b`, { query: { uid: 'other' } })).code, 409);
+    t.equal((await call('GET', secretsPath)).at('items.0.metadata.name'), 'b');
   });
 });

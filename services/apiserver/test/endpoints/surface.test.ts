@@ -34,9 +34,9 @@ t.test('the API surface', async (t) => {
       preferredVersion: { groupVersion: 'autoscaling/v2' },
     });
     t.match((await call('GET', '/apis/autoscaling')).at('preferredVersion.version'), 'v2');
-    for (const served of [...groupVersions({}), { group: 'metrics.k8s.io', version: 'v1beta1' }]) {
-      const groupVersion = groupVersionOf(served);
-      const path = served.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
+    for (const servedVersion of [...groupVersions({}), { group: 'metrics.k8s.io', version: 'v1beta1' }]) {
+      const groupVersion = groupVersionOf(servedVersion);
+      const path = servedVersion.group === '' ? `/api/${groupVersion}` : `/apis/${groupVersion}`;
       for (const resource of asArray((await call('GET', path)).at('resources')))
         legacyEntries.push(`${groupVersion} ${String(pick(resource, 'name'))} ${String(pick(resource, 'kind'))}`);
     }
@@ -45,15 +45,15 @@ t.test('the API surface', async (t) => {
     for (const root of ['/api', '/apis']) {
       const { json } = await call('GET', root, { headers: { accept } });
       for (const item of asArray(pick(json, 'items')))
-        for (const version of asArray(pick(item, 'versions')))
-          for (const resource of asArray(pick(version, 'resources'))) {
+        for (const makeVersion of asArray(pick(item, 'versions')))
+          for (const resource of asArray(pick(makeVersion, 'resources'))) {
             const group = String(pick(item, 'metadata.name') ?? '');
-            const groupVersion = groupVersionOf({ group, version: String(pick(version, 'version')) });
+            const groupVersion = groupVersionOf({ group, version: String(pick(makeVersion, 'version')) });
             const name = String(pick(resource, 'resource'));
             aggregatedEntries.push(`${groupVersion} ${name} ${String(pick(resource, 'responseKind.kind'))}`);
-            for (const sub of asArray(pick(resource, 'subresources')))
+            for (const subresource of asArray(pick(resource, 'subresources')))
               aggregatedEntries.push(
-                `${groupVersion} ${name}/${String(pick(sub, 'subresource'))} ${String(pick(sub, 'responseKind.kind'))}`,
+                `${groupVersion} ${name}/${String(pick(subresource, 'subresource'))} ${String(pick(subresource, 'responseKind.kind'))}`,
               );
           }
     }
@@ -64,21 +64,21 @@ t.test('the API surface', async (t) => {
 
   t.test('OpenAPI has every group and version, with descriptions and enums', async (t) => {
     const { json } = await call('GET', '/openapi/v3');
-    for (const served of groupVersions({})) {
-      const groupVersion = groupVersionOf(served);
-      const name = served.group === '' ? `api/${groupVersion}` : `apis/${groupVersion}`;
+    for (const servedVersion of groupVersions({})) {
+      const groupVersion = groupVersionOf(servedVersion);
+      const name = servedVersion.group === '' ? `api/${groupVersion}` : `apis/${groupVersion}`;
       const paths = pick(json, 'paths');
       const url = String(valueAt(paths, name, 'serverRelativeURL'));
       const [path = '', hash = ''] = url.split('?hash=');
       const document = await call('GET', path, { query: { hash } });
       const schemas = pick(document.json, 'components.schemas');
-      for (const kind of served.kinds.filter((each) => !reviewKinds.includes(each))) {
+      for (const kind of servedVersion.kinds.filter((each) => !reviewKinds.includes(each))) {
         const schema = propertiesOf(schemas)[kind.schema];
         t.match(pick(schema, 'description'), /\.$/, kind.kind);
       }
     }
-    const storage = await call('GET', '/openapi/v3/apis/storage.k8s.io/v1');
-    const schemas = pick(storage.json, 'components.schemas');
+    const storageDocument = await call('GET', '/openapi/v3/apis/storage.k8s.io/v1');
+    const schemas = pick(storageDocument.json, 'components.schemas');
     const storageClass = propertiesOf(schemas)['io.k8s.api.storage.v1.StorageClass'];
     t.strictSame(pick(storageClass, 'properties.volumeBindingMode.enum'), [
       'Immediate',
@@ -94,13 +94,13 @@ t.test('the API surface', async (t) => {
     };
     const createResponse = await call('POST', hpasPath('v1'), { body: { metadata: { name: 'h' }, spec } });
     t.match(createResponse.json, { apiVersion: 'autoscaling/v1', spec: { ...spec, minReplicas: 1 } });
-    const v2 = await call('GET', `${hpasPath('v2')}/h`);
-    t.match(v2.json, {
+    const v2Response = await call('GET', `${hpasPath('v2')}/h`);
+    t.match(v2Response.json, {
       apiVersion: 'autoscaling/v2',
       metadata: { uid: createResponse.at('metadata.uid') },
       spec: { metrics: [{ resource: { name: 'cpu', target: { averageUtilization: 60 } } }] },
     });
-    t.equal(v2.at('spec.targetCPUUtilizationPercentage'), undefined);
+    t.equal(v2Response.at('spec.targetCPUUtilizationPercentage'), undefined);
     const behavior = { scaleDown: { stabilizationWindowSeconds: 7 } };
     await call('PATCH', `${hpasPath('v2')}/h`, { body: { spec: { behavior } }, headers: mergePatchHeaders });
     const patchResponse = await call('PATCH', `${hpasPath('v1')}/h`, {
@@ -111,12 +111,12 @@ t.test('the API surface', async (t) => {
     const updatedHpa = await call('GET', `${hpasPath('v2')}/h`);
     t.match(updatedHpa.at('spec'), { maxReplicas: 4, behavior }, 'fields that v1 lacks are kept');
     t.equal((await call('GET', hpasPath('v1'))).at('apiVersion'), 'autoscaling/v1');
-    const wrong = await call('PATCH', `${hpasPath('v1')}/h`, {
+    const wrongVersionApply = await call('PATCH', `${hpasPath('v1')}/h`, {
       body: { apiVersion: 'autoscaling/v2', kind: 'HorizontalPodAutoscaler', metadata: { name: 'h' } },
       headers: applyHeaders,
       query: { fieldManager: 'm' },
     });
-    t.equal(wrong.code, 400);
+    t.equal(wrongVersionApply.code, 400);
     t.equal((await call('DELETE', `${hpasPath('v1')}/h`)).code, 200);
     t.equal((await call('GET', `${hpasPath('v2')}/h`)).code, 404);
   });
@@ -219,11 +219,11 @@ t.test('the API surface', async (t) => {
       ] as const;
       for (const [path, spec, query] of cases) {
         await call('POST', path, { body: { metadata: { name: 's' }, spec } });
-        const scaled = await call('PATCH', `${path}/s/scale`, {
+        const scaleResponse = await call('PATCH', `${path}/s/scale`, {
           body: { spec: { replicas: 4 } },
           headers: mergePatchHeaders,
         });
-        t.match(scaled.json, { kind: 'Scale', spec: { replicas: 4 }, status: { selector: query } });
+        t.match(scaleResponse.json, { kind: 'Scale', spec: { replicas: 4 }, status: { selector: query } });
         t.match((await call('GET', `${path}/s`)).json, {
           metadata: { generation: 2 },
           spec: { replicas: 4 },

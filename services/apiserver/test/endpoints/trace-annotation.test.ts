@@ -10,7 +10,7 @@ t.test('creating an object with a trace annotation adds a child span to the anno
   const telemetry = silentTelemetry(world, 'apiserver', 'apiserver-0');
   const server = await startReadyServer(undefined, undefined, undefined, { telemetry });
   t.teardown(() => server.stop());
-  const annotatedTraceparent = telemetry.tracer.sampledRoot();
+  const annotatedTraceparent = telemetry.tracer.newSampledContext();
   const [, traceId, annotatedSpanId] = annotatedTraceparent.split('-');
   const createConfigMap = () =>
     server.call('POST', configMapsPath, {

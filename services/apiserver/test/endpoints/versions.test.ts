@@ -25,13 +25,13 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
   const requestAll = async (
     method: 'GET' | 'POST' | 'PATCH',
     path: string,
-    select: (response: ApiResult) => unknown,
+    extractResult: (response: ApiResult) => unknown,
     options?: CallOptions,
-  ) => (await Promise.all(servers.map(({ call }) => call(method, path, options)))).map(select);
-  const createOnAll = (path: string, name: string, spec: unknown, select: (response: ApiResult) => unknown) =>
-    requestAll('POST', path, select, { body: { metadata: { name }, spec } });
+  ) => (await Promise.all(servers.map(({ call }) => call(method, path, options)))).map(extractResult);
+  const createOnAll = (path: string, name: string, spec: unknown, extractResult: (response: ApiResult) => unknown) =>
+    requestAll('POST', path, extractResult, { body: { metadata: { name }, spec } });
   const codeOf = (response: ApiResult) => response.code;
-  const warning = ({ headers }: ApiResult) => headers.warning ?? 'none';
+  const warningOf = ({ headers }: ApiResult) => headers.warning ?? 'none';
   const bodyIncludes = (word: string) => (response: ApiResult) => response.text.includes(word);
 
   t.test('discovery and OpenAPI', async (t) => {
@@ -53,16 +53,16 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
   });
 
   t.test('depending on the version, a field is unknown, dropped, stored, or causes a warning', async (t) => {
-    const createPod = (name: string, overrides: object, select: (response: ApiResult) => unknown) =>
-      createOnAll(`${namespacePath}/pods`, name, { containers, ...overrides }, select);
+    const createPod = (name: string, overrides: object, extractResult: (response: ApiResult) => unknown) =>
+      createOnAll(`${namespacePath}/pods`, name, { containers, ...overrides }, extractResult);
     const volumes = [{ name: 'v', image: { reference: 'data:1' } }];
     t.strictSame(await createPod('image', { volumes }, bodyIncludes('data:1')), [false, true, true]);
     const alphaSpec = { schedulingGroup: { podGroupName: 'gang' } };
-    t.match(await createPod('unknown', alphaSpec, warning), [/unknown field/, 'none', 'none']);
+    t.match(await createPod('unknown', alphaSpec, warningOf), [/unknown field/, 'none', 'none']);
     t.strictSame(await createPod('dropped', alphaSpec, bodyIncludes('gang')), [false, false, false]);
-    t.match(await createPod('early', { hostnameOverride: 'a' }, warning), [/only from 1.35 on/, 'none', 'none']);
+    t.match(await createPod('early', { hostnameOverride: 'a' }, warningOf), [/only from 1.35 on/, 'none', 'none']);
     const noEffectSpec = { nodeAllocatableUpdatePeriodSeconds: 10 };
-    t.match(await createOnAll('/apis/storage.k8s.io/v1/csidrivers', 'a', noEffectSpec, warning), [
+    t.match(await createOnAll('/apis/storage.k8s.io/v1/csidrivers', 'a', noEffectSpec, warningOf), [
       'none',
       /no effect/,
       /no effect/,
@@ -78,7 +78,7 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
         `${namespacePath}/services`,
         'zero',
         leadingZeroSpec,
-        (response) => `${response.code} ${warning(response)}`,
+        (response) => `${response.code} ${warningOf(response)}`,
       ),
       [/^201 .*non-standard/, /^422/, /^201 .*non-standard.*deprecated/],
     );
@@ -112,16 +112,16 @@ t.test('apiservers behave like the Kubernetes version that they are configured w
     const headers = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
     const kernelCells = await requestAll('GET', '/api/v1/nodes', ({ at }) => at('rows.0.cells.8'), { headers });
     t.strictSame(kernelCells, ['6.1', '6.1 (arm64)', '6.1 (arm64)']);
-    const sized = (cpu: string) => ({ containers: [{ ...containers[0], resources: { requests: { cpu } } }] });
-    await createOnAll(`${namespacePath}/pods`, 'sized', { nodeName: 'n', ...sized('1') }, codeOf);
-    const resize = (cpu: string, select: (response: ApiResult) => unknown) =>
-      requestAll('PATCH', `${namespacePath}/pods/sized/resize`, select, {
+    const specWithCpu = (cpu: string) => ({ containers: [{ ...containers[0], resources: { requests: { cpu } } }] });
+    await createOnAll(`${namespacePath}/pods`, 'sized', { nodeName: 'n', ...specWithCpu('1') }, codeOf);
+    const resize = (cpu: string, extractResult: (response: ApiResult) => unknown) =>
+      requestAll('PATCH', `${namespacePath}/pods/sized/resize`, extractResult, {
         headers: { 'content-type': 'application/strategic-merge-patch+json' },
-        body: { spec: sized(cpu) },
+        body: { spec: specWithCpu(cpu) },
       });
     t.strictSame(await resize('2', codeOf), [200, 200, 200]);
     t.strictSame(await resize('3', codeOf), [200, 403, 200]);
-    t.match(await resize('4', warning), ['none', 'none', 'cpu, requested: 4000, allocatable: 2000']);
+    t.match(await resize('4', warningOf), ['none', 'none', 'cpu, requested: 4000, allocatable: 2000']);
   });
 
   t.test('a CRD reports the generation that the server has seen', async (t) => {
@@ -144,9 +144,9 @@ t.test('a store can be upgraded to a newer Kubernetes version, but not downgrade
   const createdPod = await oldServer.call('POST', `${namespacePath}/pods`, {
     body: { metadata: { name: 'a' }, spec: { containers } },
   });
-  const upgraded = await startServerWithVersion(parseVersion('1.37'), oldServer.store);
+  const upgradedServer = await startServerWithVersion(parseVersion('1.37'), oldServer.store);
   const downgradedServer = await startServer(oldServer.store);
-  t.teardown(() => Promise.all([oldServer, upgraded, downgradedServer].map((server) => server.stop())));
-  t.strictSame((await upgraded.call('PUT', `${namespacePath}/pods/a`, { body: createdPod.json })).json, createdPod.json);
+  t.teardown(() => Promise.all([oldServer, upgradedServer, downgradedServer].map((server) => server.stop())));
+  t.strictSame((await upgradedServer.call('PUT', `${namespacePath}/pods/a`, { body: createdPod.json })).json, createdPod.json);
   t.match((await downgradedServer.apiserver.failed)?.message, 'has Kubernetes 1.37 and cannot go back to 1.34');
 });

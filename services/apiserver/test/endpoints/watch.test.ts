@@ -20,13 +20,13 @@ t.test('lists and watches', async (t) => {
     t.match(firstPage.json, { kind: 'ConfigMapList', metadata: { remainingItemCount: 1 } });
     await createConfigMap('d');
     await call('DELETE', `${configMapsPath}/c`);
-    const token = String(firstPage.at('metadata.continue'));
-    const secondPage = await call('GET', configMapsPath, { query: { limit: '2', continue: token } });
+    const continueToken = String(firstPage.at('metadata.continue'));
+    const secondPage = await call('GET', configMapsPath, { query: { limit: '2', continue: continueToken } });
     t.equal(secondPage.at('items.0.metadata.name'), 'c');
     t.equal(secondPage.at('items.1'), undefined);
     t.equal(secondPage.at('metadata.resourceVersion'), firstPage.at('metadata.resourceVersion'));
     await store.compact(await store.revision());
-    const expiredPage = await call('GET', configMapsPath, { query: { limit: '2', continue: token } });
+    const expiredPage = await call('GET', configMapsPath, { query: { limit: '2', continue: continueToken } });
     t.match(expiredPage.json, {
       code: 410,
       reason: 'Expired',
@@ -47,8 +47,8 @@ t.test('lists and watches', async (t) => {
     t.equal(exactList.at('metadata.resourceVersion'), revision);
     t.notMatch(exactList.text, '"name":"e"');
     t.match((await call('GET', configMapsPath, { query: { resourceVersion: revision } })).text, '"name":"e"');
-    const wrong = await call('GET', configMapsPath, { query: { resourceVersionMatch: 'Exact' } });
-    t.equal(wrong.code, 422);
+    const invalidResponse = await call('GET', configMapsPath, { query: { resourceVersionMatch: 'Exact' } });
+    t.equal(invalidResponse.code, 422);
     t.equal((await call('GET', configMapsPath, { query: { resourceVersion: 'x' } })).code, 400);
   });
 

@@ -1,9 +1,9 @@
 import t from 'tap';
 import { type ApiResult, eventually, startReadyServer } from '../harness.js';
 
-const v1 = '/api/v1/namespaces/default';
-const podsPath = `${v1}/pods`;
-const configMapsPath = `${v1}/configmaps`;
+const namespacePath = '/api/v1/namespaces/default';
+const podsPath = `${namespacePath}/pods`;
+const configMapsPath = `${namespacePath}/configmaps`;
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const jsonPatchHeaders = { 'content-type': 'application/json-patch+json' };
 const dryRunAll = { dryRun: 'All' };
@@ -75,9 +75,9 @@ t.test('writing', async (t) => {
       metadata: { name: 's' },
       spec: { type: 'NodePort', ports: [{ port: 1, nodePort: 30_001 }] },
     };
-    t.equal((await call('POST', `${v1}/services`, { body: service, query: dryRunAll })).code, 201);
+    t.equal((await call('POST', `${namespacePath}/services`, { body: service, query: dryRunAll })).code, 201);
     t.equal(
-      (await call('POST', `${v1}/services`, { body: service })).code,
+      (await call('POST', `${namespacePath}/services`, { body: service })).code,
       201,
       'the port was not allocated',
     );
@@ -115,8 +115,8 @@ t.test('writing', async (t) => {
       200,
       'without a version the last writer wins',
     );
-    const unversioned = { metadata: { name: 'p', resourceVersion: '0' } };
-    t.equal((await call('PUT', `${configMapsPath}/p`, { body: unversioned })).code, 200, 'version 0 matches any');
+    const versionZeroBody = { metadata: { name: 'p', resourceVersion: '0' } };
+    t.equal((await call('PUT', `${configMapsPath}/p`, { body: versionZeroBody })).code, 200, 'version 0 matches any');
   });
 
   t.test('finalizers block deletions, and express the propagation policy', async (t) => {
@@ -149,17 +149,17 @@ t.test('writing', async (t) => {
     await call('POST', `${podsPath}/bound/binding`, {
       body: { metadata: { name: 'bound' }, target: { name: 'n' } },
     });
-    const twice = await call('POST', `${podsPath}/bound/binding`, {
+    const secondBinding = await call('POST', `${podsPath}/bound/binding`, {
       body: { metadata: { name: 'bound' }, target: { name: 'm' } },
     });
     t.equal(
-      codeAndMessage(twice),
+      codeAndMessage(secondBinding),
       '409 Operation cannot be fulfilled on pods/binding "bound": pod bound is already assigned to node "n"',
     );
-    const terminating = await call('DELETE', `${podsPath}/bound`);
-    t.equal(terminating.at('metadata.deletionGracePeriodSeconds'), 30);
-    const sooner = await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '5' } });
-    t.equal(sooner.at('metadata.deletionGracePeriodSeconds'), 5);
+    const terminatingPod = await call('DELETE', `${podsPath}/bound`);
+    t.equal(terminatingPod.at('metadata.deletionGracePeriodSeconds'), 30);
+    const shorterGraceResponse = await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '5' } });
+    t.equal(shorterGraceResponse.at('metadata.deletionGracePeriodSeconds'), 5);
     const longerGraceResponse = await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '50' } });
     t.equal(longerGraceResponse.at('metadata.deletionGracePeriodSeconds'), 5, 'the grace period cannot be extended');
     t.equal((await call('DELETE', `${podsPath}/bound`, { query: { gracePeriodSeconds: '0' } })).code, 200);
@@ -191,11 +191,11 @@ t.test('writing', async (t) => {
     });
     t.equal(status.at('metadata.generation'), 1);
     t.strictSame(status.at('metadata.annotations'), { a: 'b' }, 'a status write can change annotations');
-    const scaled = await call('PATCH', `${path}/d/scale`, {
+    const scaleResponse = await call('PATCH', `${path}/d/scale`, {
       body: { spec: { replicas: 3 } },
       headers: mergePatchHeaders,
     });
-    t.equal(scaled.at('spec.replicas'), 3);
+    t.equal(scaleResponse.at('spec.replicas'), 3);
     const currentDeployment = await call('GET', `${path}/d`);
     t.equal(currentDeployment.at('metadata.generation'), 2);
     const fields = currentDeployment.at('metadata.managedFields');
@@ -203,8 +203,8 @@ t.test('writing', async (t) => {
       entry.manager,
       entry.subresource ?? '',
     ]);
-    t.ok(writers.some(([manager, sub]) => manager === 'controller' && sub === 'status'));
-    t.ok(writers.some(([, sub]) => sub === 'scale'));
+    t.ok(writers.some(([manager, subresource]) => manager === 'controller' && subresource === 'status'));
+    t.ok(writers.some(([, subresource]) => subresource === 'scale'));
     t.match(
       codeAndMessage(
         await call('PATCH', `${path}/d`, {
@@ -281,10 +281,10 @@ t.test('writing', async (t) => {
     const debugPatch = {
       spec: { ephemeralContainers: [{ name: 'debug', image: 'busybox', targetContainerName: 'c' }] },
     };
-    const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
+    const strategicPatchHeaders = { 'content-type': 'application/strategic-merge-patch+json' };
     const addResponse = await call('PATCH', `${podsPath}/live/ephemeralcontainers`, {
       body: debugPatch,
-      headers: strategic,
+      headers: strategicPatchHeaders,
     });
     t.equal(addResponse.code, 200, codeAndMessage(addResponse));
     t.match(addResponse.at('spec.ephemeralContainers.0'), { name: 'debug', imagePullPolicy: 'Always' });
@@ -302,7 +302,7 @@ t.test('writing', async (t) => {
     const resize = (resources: object) =>
       call('PATCH', `${podsPath}/live/resize`, {
         body: { spec: { containers: [{ name: 'c', resources }] } },
-        headers: strategic,
+        headers: strategicPatchHeaders,
       });
     const resizedPod = await resize({ requests: { cpu: '200m' } });
     t.equal(resizedPod.at('spec.containers.0.resources.requests.cpu'), '200m', codeAndMessage(resizedPod));

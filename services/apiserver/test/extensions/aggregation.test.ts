@@ -21,8 +21,8 @@ function asArray(value: unknown): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-async function availabilityOf({ call }: TestServer, which = wardleApiName): Promise<string> {
-  const conditions = asArray((await call('GET', `${apiServicesPath}/${which}`)).at('status.conditions'));
+async function availabilityOf({ call }: TestServer, apiServiceName = wardleApiName): Promise<string> {
+  const conditions = asArray((await call('GET', `${apiServicesPath}/${apiServiceName}`)).at('status.conditions'));
   const [availableCondition] = conditions.filter((condition) => pick(condition, 'type') === 'Available');
   return `${pick(availableCondition, 'status')} ${pick(availableCondition, 'reason')}`;
 }
@@ -36,7 +36,7 @@ const service = {
   metadata: { name: 'wardle' },
   spec: { ports: [{ name: 'https', port: 443, protocol: 'TCP' }] },
 };
-const slice = (port: number) => ({
+const makeEndpointSlice = (port: number) => ({
   metadata: { name: 'wardle', labels: { 'kubernetes.io/service-name': 'wardle' } },
   addressType: 'IPv4',
   endpoints: [{ addresses: ['127.0.0.1'] }],
@@ -82,10 +82,10 @@ t.test('an extension apiserver', async (t) => {
     await createObject(server, '/api/v1/namespaces/default/services', service);
     await eventually('no slices', async () => (await availabilityOf(server)) === 'False EndpointsNotFound');
     extension.discoveryCode = 500;
-    const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
-    await createObject(server, slices, { ...slice(extension.port), endpoints: [] });
+    const slicesPath = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
+    await createObject(server, slicesPath, { ...makeEndpointSlice(extension.port), endpoints: [] });
     await eventually('no endpoints', async () => (await availabilityOf(server)) === 'False MissingEndpoints');
-    await call('PUT', `${slices}/wardle`, { body: slice(extension.port) });
+    await call('PUT', `${slicesPath}/wardle`, { body: makeEndpointSlice(extension.port) });
     await eventually(
       'bad answer',
       async () => (await availabilityOf(server)) === 'False FailedDiscoveryCheck',
@@ -146,9 +146,9 @@ t.test('an extension apiserver', async (t) => {
         400,
         `the extension server could interpret ${path} differently`,
       );
-    const trimmed = { name: 'jane', groups: ['system:masters', ' system:masters'] };
+    const userWithPaddedGroup = { name: 'jane', groups: ['system:masters', ' system:masters'] };
     t.equal(
-      (await call('GET', flundersPath, { user: trimmed })).code,
+      (await call('GET', flundersPath, { user: userWithPaddedGroup })).code,
       403,
       'a group with leading whitespace is rejected, because an HTTP header would lose the whitespace',
     );
@@ -185,13 +185,13 @@ t.test('an extension apiserver', async (t) => {
     const tlsOptions = { cert, key, ca: server.caPem, agent: false as const };
     const target = { host: 'localhost', port, method: 'POST', path: flundersPath, headers };
     const code = await new Promise((resolve, reject) => {
-      const sent = request({ ...tlsOptions, ...target }, (response) => {
+      const clientRequest = request({ ...tlsOptions, ...target }, (response) => {
         response.resume();
         response.on('end', () => resolve(response.statusCode));
       });
-      sent.on('error', reject);
-      sent.write('{"kind":');
-      setTimeout(() => sent.end('"Flunder"}'), 50);
+      clientRequest.on('error', reject);
+      clientRequest.write('{"kind":');
+      setTimeout(() => clientRequest.end('"Flunder"}'), 50);
     });
     t.equal(code, 201);
     t.match(extension.requests.at(-1), { body: '{"kind":"Flunder"}' });
@@ -233,12 +233,12 @@ t.test('an extension apiserver', async (t) => {
         },
       ],
     });
-    const v2 = await call('GET', '/openapi/v2');
-    const definitions = propertiesOf(v2.at('definitions'));
+    const v2Document = await call('GET', '/openapi/v2');
+    const definitions = propertiesOf(v2Document.at('definitions'));
     t.ok('com.example.wardle.v1alpha1.Flunder' in definitions);
     t.notOk('unused' in definitions);
     t.ok('io.k8s.api.core.v1.Pod' in definitions);
-    t.ok('/apis/wardle.example.com/v1alpha1/flunders' in propertiesOf(v2.at('paths')));
+    t.ok('/apis/wardle.example.com/v1alpha1/flunders' in propertiesOf(v2Document.at('paths')));
     const index = propertiesOf((await call('GET', '/openapi/v3')).at('paths'));
     const url = String(pick(index['apis/wardle.example.com/v1alpha1'], 'serverRelativeURL'));
     t.match(url, /^\/openapi\/v3\/apis\/wardle.example.com\/v1alpha1\?hash=/);

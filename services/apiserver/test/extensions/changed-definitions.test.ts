@@ -54,13 +54,13 @@ t.test('changing a CRD that has stored objects', async (t) => {
 
   await t.test('unpruned objects from an earlier kubelab release keep their fields', async (t) => {
     const names = { plural: 'olds', kind: 'CronTab' };
-    const version = (name: string, properties: object) => ({
+    const makeVersion = (name: string, properties: object) => ({
       name,
       served: true,
       storage: name === 'v1',
       schema: { openAPIV3Schema: { type: 'object', properties } },
     });
-    const body = makeCrd(names, [version('v1', { a: stringSchema }), version('v2', { a: stringSchema, b: stringSchema })], 'a.io');
+    const body = makeCrd(names, [makeVersion('v1', { a: stringSchema }), makeVersion('v2', { a: stringSchema, b: stringSchema })], 'a.io');
     await call('POST', '/apis/apiextensions.k8s.io/v1/customresourcedefinitions', { body });
     const legacyObjectsPath = '/apis/a.io/v2/namespaces/default/olds';
     await eventually('served', async () => (await call('GET', legacyObjectsPath)).code === 200);

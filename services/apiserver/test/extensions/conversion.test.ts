@@ -9,7 +9,7 @@ import { type ApiResult, admin, eventually, pick, startReadyServer, type TestSer
  */
 const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const group = 'stable.example.com';
-const v1 = `/apis/${group}/v1/namespaces/default/crontabs`;
+const v1Path = `/apis/${group}/v1/namespaces/default/crontabs`;
 const v1beta1Path = `/apis/${group}/v1beta1/namespaces/default/crontabs`;
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 
@@ -26,7 +26,7 @@ interface ConversionRequest {
 }
 
 const stringSchema = { type: 'string' };
-const versionOf = (name: string, storage: boolean, properties: object) => ({
+const makeVersion = (name: string, storage: boolean, properties: object) => ({
   name,
   served: true,
   storage,
@@ -34,9 +34,9 @@ const versionOf = (name: string, storage: boolean, properties: object) => ({
     openAPIV3Schema: { type: 'object', properties: { spec: { type: 'object', properties } } },
   },
 });
-const versions = (stored: 'v1' | 'v1beta1') => [
-  versionOf('v1', stored === 'v1', { host: stringSchema, port: { ...stringSchema, default: '80' }, note: stringSchema }),
-  versionOf('v1beta1', stored === 'v1beta1', { hostPort: stringSchema, note: stringSchema }),
+const makeVersions = (storageVersion: 'v1' | 'v1beta1') => [
+  makeVersion('v1', storageVersion === 'v1', { host: stringSchema, port: { ...stringSchema, default: '80' }, note: stringSchema }),
+  makeVersion('v1beta1', storageVersion === 'v1beta1', { hostPort: stringSchema, note: stringSchema }),
 ];
 
 function convertObject(object: CronTab, apiVersion: string): CronTab {
@@ -51,11 +51,11 @@ function convertObject(object: CronTab, apiVersion: string): CronTab {
 /** Starts an apiserver and a webhook. A test may replace how the webhook responds. */
 async function startWithWebhook(test: { teardown(work: () => Promise<void>): void }) {
   const requests: ConversionRequest[] = [];
-  const well = ({ objects, desiredAPIVersion }: ConversionRequest): object => ({
+  const convertCorrectly = ({ objects, desiredAPIVersion }: ConversionRequest): object => ({
     result: { status: 'Success' },
     convertedObjects: objects.map((object) => convertObject(object, desiredAPIVersion)),
   });
-  const webhookBehavior = { well, respond: well, code: 200 };
+  const webhookBehavior = { well: convertCorrectly, respond: convertCorrectly, code: 200 };
   const hook = await startWebhook((body) => {
     const { request, ...typeMeta } = body as { request: ConversionRequest };
     requests.push(request);
@@ -75,16 +75,16 @@ async function startWithWebhook(test: { teardown(work: () => Promise<void>): voi
   const createResponse = await server.call('POST', crdsPath, {
     body: {
       metadata: { name: `crontabs.${group}` },
-      spec: { group, scope: 'Namespaced', names, versions: versions('v1'), conversion },
+      spec: { group, scope: 'Namespaced', names, versions: makeVersions('v1'), conversion },
     },
   });
   if (createResponse.code !== 201) throw new Error(createResponse.text);
-  await eventually('served', async () => (await server.call('GET', v1)).code === 200);
+  await eventually('served', async () => (await server.call('GET', v1Path)).code === 200);
   return { server, hook, state: webhookBehavior, requests, call: server.call };
 }
 
 const codeAndMessage = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
-const v1Type = { apiVersion: `${group}/v1`, kind: 'CronTab' };
+const v1TypeMeta = { apiVersion: `${group}/v1`, kind: 'CronTab' };
 const makeBetaCronTab = (name: string, hostPort: string) => ({
   apiVersion: `${group}/v1beta1`,
   kind: 'CronTab',
@@ -92,7 +92,7 @@ const makeBetaCronTab = (name: string, hostPort: string) => ({
   spec: { hostPort },
 });
 
-async function storedSpec({ store }: TestServer, name: string): Promise<unknown> {
+async function readStoredSpec({ store }: TestServer, name: string): Promise<unknown> {
   const { kvs } = await store.range({ key: Buffer.from(`/registry/${group}/crontabs/default/${name}`) });
   const object: unknown = JSON.parse(Buffer.from(kvs[0]?.value ?? []).toString());
   return { apiVersion: pick(object, 'apiVersion'), spec: pick(object, 'spec') };
@@ -109,7 +109,7 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
   });
   t.match(createResponse.at('metadata.resourceVersion'), /^\d+$/);
   t.strictSame(createResponse.at('spec'), { hostPort: 'x:1' }, 'fields that the schema lacks are dropped');
-  t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
+  t.strictSame(await readStoredSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
   t.strictSame(
     requests.map(({ desiredAPIVersion, objects }) => [desiredAPIVersion, objects.length]),
     [
@@ -121,9 +121,9 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
   t.equal(requests[0]?.objects[0]?.metadata.resourceVersion, undefined);
 
   requests.length = 0;
-  t.strictSame((await call('GET', `${v1}/a`)).at('spec'), { host: 'x', port: '1' });
-  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y' } } });
-  t.strictSame((await call('GET', v1)).at('items.1.spec'), { host: 'y', port: '80' });
+  t.strictSame((await call('GET', `${v1Path}/a`)).at('spec'), { host: 'x', port: '1' });
+  await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'b' }, spec: { host: 'y' } } });
+  t.strictSame((await call('GET', v1Path)).at('items.1.spec'), { host: 'y', port: '80' });
   t.strictSame(requests, [], 'the stored version needs no conversion');
 
   const list = await call('GET', v1beta1Path);
@@ -143,7 +143,7 @@ t.test('objects are converted for writes, reads and lists', async (t) => {
 
   const patchResponse = await call('PATCH', `${v1beta1Path}/b`, { body: { spec: { hostPort: 'z:2' } }, headers: mergePatchHeaders });
   t.strictSame(patchResponse.at('spec'), { hostPort: 'z:2' }, codeAndMessage(patchResponse));
-  t.strictSame((await call('GET', `${v1}/b`)).at('spec'), { host: 'z', port: '2' });
+  t.strictSame((await call('GET', `${v1Path}/b`)).at('spec'), { host: 'z', port: '2' });
   const page = await call('GET', v1beta1Path, { query: { limit: '1', resourceVersion: '' } });
   t.equal(page.at('items.0.spec.hostPort'), 'x:1');
   t.equal((await call('DELETE', `${v1beta1Path}/b`)).code, 200);
@@ -159,36 +159,36 @@ t.test('scaling takes ownership of the replicas field, even if its name differs 
       spec: apiVersion.endsWith('/v1') ? { size: spec?.count } : { count: spec?.size },
     })),
   });
-  const scalable = (name: string, field: string) => ({
-    ...versionOf(name, name === 'v1', { [field]: { type: 'integer' } }),
+  const scalableVersion = (name: string, field: string) => ({
+    ...makeVersion(name, name === 'v1', { [field]: { type: 'integer' } }),
     subresources: { scale: { specReplicasPath: `.spec.${field}`, statusReplicasPath: '.status.replicas' } },
   });
-  const body = { spec: { versions: [scalable('v1', 'size'), scalable('v1beta1', 'count')] } };
+  const body = { spec: { versions: [scalableVersion('v1', 'size'), scalableVersion('v1beta1', 'count')] } };
   await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: mergePatchHeaders });
   await eventually('scalable', async () => (await call('GET', `/apis/${group}/v1`)).text.includes('/scale'));
   const apply = () =>
-    call('PATCH', `${v1}/a`, {
-      body: { ...v1Type, metadata: { name: 'a' }, spec: { size: 1 } },
+    call('PATCH', `${v1Path}/a`, {
+      body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { size: 1 } },
       headers: { 'content-type': 'application/apply-patch+yaml' },
       query: { fieldManager: 'author' },
     });
   t.equal((await apply()).code, 201);
   await call('PATCH', `${v1beta1Path}/a/scale`, { body: { spec: { replicas: 4 } }, headers: mergePatchHeaders });
-  t.notMatch((await call('GET', `${v1}/a`)).text, 'f:size');
+  t.notMatch((await call('GET', `${v1Path}/a`)).text, 'f:size');
   t.match(codeAndMessage(await apply()), /^409 .*\.spec\.count/);
 });
 
 t.test('watches deliver converted objects in order', async (t) => {
   const { server, call } = await startWithWebhook(t);
-  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'a', port: '0' } } });
+  await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { host: 'a', port: '0' } } });
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
-  const stop = new AbortController();
+  const abortController = new AbortController();
   const stream = await transport.stream({
     method: 'GET',
     path: v1beta1Path,
     query: { watch: '1' },
     headers: {},
-    signal: stop.signal,
+    signal: abortController.signal,
   });
   const receivedEvents: string[] = [];
   const watchEnded = (async () => {
@@ -199,11 +199,11 @@ t.test('watches deliver converted objects in order', async (t) => {
       }
   })();
   for (const port of ['1', '2', '3'])
-    await call('PATCH', `${v1}/a`, { body: { spec: { port } }, headers: mergePatchHeaders });
-  await call('DELETE', `${v1}/a`);
+    await call('PATCH', `${v1Path}/a`, { body: { spec: { port } }, headers: mergePatchHeaders });
+  await call('DELETE', `${v1Path}/a`);
   await eventually('all events', () => receivedEvents.length === 5);
   t.strictSame(receivedEvents, ['ADDED a:0', 'MODIFIED a:1', 'MODIFIED a:2', 'MODIFIED a:3', 'DELETED a:3']);
-  stop.abort();
+  abortController.abort();
   await watchEnded;
 });
 
@@ -234,13 +234,13 @@ t.test(
       codeAndMessage(await call('GET', `${v1beta1Path}/a`)),
       /^500 conversion webhook for stable.example.com\/v1, Kind/,
     );
-    t.equal((await call('POST', v1, { body: { ...v1Type, metadata: { name: 'c' }, spec: {} } })).code, 201);
+    t.equal((await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'c' }, spec: {} } })).code, 201);
     t.equal(await watchEnded, 1, 'the watch ends, because it cannot deliver the new object');
     t.match(
       codeAndMessage(await call('GET', v1beta1Path)),
       /^500 conversion webhook for stable.example.com\/v1, Kind=CronTab/,
     );
-    t.equal((await call('GET', v1)).code, 200);
+    t.equal((await call('GET', v1Path)).code, 200);
     await hook.open();
     const recoveredList = await call('GET', v1beta1Path);
     t.strictSame([recoveredList.code, recoveredList.at('items.1.spec.hostPort')], [200, ':80'], codeAndMessage(recoveredList));
@@ -252,7 +252,7 @@ t.test('without its conversion webhook, an object can be changed in its stored v
   await call('POST', v1beta1Path, { body: makeBetaCronTab('a', 'x:1'), query: { fieldManager: 'old' } });
   await hook.close();
   const query = { fieldManager: 'new' };
-  const patchResponse = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: mergePatchHeaders, query });
+  const patchResponse = await call('PATCH', `${v1Path}/a`, { body: { spec: { port: '2' } }, headers: mergePatchHeaders, query });
   t.strictSame([patchResponse.code, patchResponse.at('spec.port')], [200, '2'], codeAndMessage(patchResponse));
   const managedFields = patchResponse.at('metadata.managedFields') as { manager: string }[];
   t.strictSame(managedFields.map(({ manager }) => manager).sort(), ['new', 'old']);
@@ -260,9 +260,9 @@ t.test('without its conversion webhook, an object can be changed in its stored v
 
 t.test('a conversion failure does not affect lists in other namespaces', async (t) => {
   const { hook, call } = await startWithWebhook(t);
-  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x' } } });
+  await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { host: 'x' } } });
   await hook.close();
-  const body = { spec: { versions: versions('v1beta1') } };
+  const body = { spec: { versions: makeVersions('v1beta1') } };
   t.equal((await call('PATCH', `${crdsPath}/crontabs.${group}`, { body, headers: mergePatchHeaders })).code, 200);
   await eventually('the conversion fails', async () => (await call('GET', v1beta1Path)).code === 500);
   const otherNamespaceList = await call('GET', v1beta1Path.replace('/default/', '/kube-public/'));
@@ -274,8 +274,8 @@ t.test('a conversion failure does not affect lists in other namespaces', async (
 
 t.test('a conversion webhook cannot change metadata except labels and annotations', async (t) => {
   const { state: webhookBehavior, call } = await startWithWebhook(t);
-  await call('POST', v1, {
-    body: { ...v1Type, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },
+  await call('POST', v1Path, {
+    body: { ...v1TypeMeta, metadata: { name: 'a', labels: { is: 'old' } }, spec: { host: 'x' } },
   });
   const editConvertedObjects = (edit: (object: CronTab) => unknown) => {
     webhookBehavior.respond = ({ objects, desiredAPIVersion }) => ({
@@ -291,7 +291,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
   t.equal(convertedObject.at('metadata.finalizers'), undefined);
 
   const errorPrefix = '500 conversion webhook for stable.example.com/v1, Kind=CronTab';
-  const wrong: [(object: CronTab) => unknown, string][] = [
+  const invalidConversions: [(object: CronTab) => unknown, string][] = [
     [
       (object) => ({ ...object, metadata: { ...object.metadata, name: 'b' } }),
       'returned invalid object: must have the same name: a != b',
@@ -309,7 +309,7 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
       'returned invalid metadata: metadata.labels[a] must be a string, but is int64 in converted object',
     ],
   ];
-  for (const [edit, message] of wrong) {
+  for (const [edit, message] of invalidConversions) {
     editConvertedObjects(edit);
     t.equal(codeAndMessage(await getAsBeta()), `${errorPrefix} ${message}`);
   }
@@ -328,29 +328,29 @@ t.test('a conversion webhook cannot change metadata except labels and annotation
 
 t.test('objects stay readable after the storage version has changed', async (t) => {
   const { server, call } = await startWithWebhook(t);
-  await call('POST', v1, { body: { ...v1Type, metadata: { name: 'a' }, spec: { host: 'x', port: '1' } } });
+  await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'a' }, spec: { host: 'x', port: '1' } } });
   const patchResponse = await call('PATCH', `${crdsPath}/crontabs.${group}`, {
-    body: { spec: { versions: versions('v1beta1') } },
+    body: { spec: { versions: makeVersions('v1beta1') } },
     headers: mergePatchHeaders,
   });
   t.strictSame(patchResponse.at('status.storedVersions'), ['v1', 'v1beta1'], codeAndMessage(patchResponse));
   await eventually('new objects are stored as v1beta1', async () => {
-    await call('DELETE', `${v1}/b`);
-    await call('POST', v1, { body: { ...v1Type, metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
-    return pick(await storedSpec(server, 'b'), 'apiVersion') === `${group}/v1beta1`;
+    await call('DELETE', `${v1Path}/b`);
+    await call('POST', v1Path, { body: { ...v1TypeMeta, metadata: { name: 'b' }, spec: { host: 'y', port: '2' } } });
+    return pick(await readStoredSpec(server, 'b'), 'apiVersion') === `${group}/v1beta1`;
   });
-  const specs = async (path: string) => {
+  const listSpecs = async (path: string) => {
     const list = await call('GET', path);
     return [list.at('items.0.spec'), list.at('items.1.spec')];
   };
-  t.strictSame(await specs(v1beta1Path), [{ hostPort: 'x:1' }, { hostPort: 'y:2' }]);
-  t.strictSame(await specs(v1), [
+  t.strictSame(await listSpecs(v1beta1Path), [{ hostPort: 'x:1' }, { hostPort: 'y:2' }]);
+  t.strictSame(await listSpecs(v1Path), [
     { host: 'x', port: '1' },
     { host: 'y', port: '2' },
   ]);
-  t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
-  await call('PATCH', `${v1}/a`, { body: { spec: { port: '3' } }, headers: mergePatchHeaders });
-  t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:3' } });
+  t.strictSame(await readStoredSpec(server, 'a'), { apiVersion: `${group}/v1`, spec: { host: 'x', port: '1' } });
+  await call('PATCH', `${v1Path}/a`, { body: { spec: { port: '3' } }, headers: mergePatchHeaders });
+  t.strictSame(await readStoredSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:3' } });
 });
 
 t.test('fields keep their owners in each version', async (t) => {
@@ -372,16 +372,16 @@ t.test('fields keep their owners in each version', async (t) => {
   };
   const firstApply = await apply('v1', 'new', { host: 'x', port: '1' });
   t.strictSame(fieldsByManager(firstApply), { new: 'v1 f:host f:port' }, codeAndMessage(firstApply));
-  const shared = await apply('v1beta1', 'old', { hostPort: 'x:1', note: 'n' });
+  const sharedApply = await apply('v1beta1', 'old', { hostPort: 'x:1', note: 'n' });
   t.strictSame(
-    fieldsByManager(shared),
+    fieldsByManager(sharedApply),
     { new: 'v1 f:host f:port', old: 'v1beta1 f:hostPort f:note' },
-    codeAndMessage(shared),
+    codeAndMessage(sharedApply),
   );
   const conflict = 'Apply failed with 1 conflict: conflict with "old": .spec.hostPort';
   t.equal(codeAndMessage(await apply('v1', 'new', { host: 'y', port: '1' })), `409 ${conflict}`);
-  const same = await apply('v1', 'new', { host: 'x', port: '1' });
-  t.equal(same.at('metadata.resourceVersion'), shared.at('metadata.resourceVersion'), codeAndMessage(same));
+  const repeatedApply = await apply('v1', 'new', { host: 'x', port: '1' });
+  t.equal(repeatedApply.at('metadata.resourceVersion'), sharedApply.at('metadata.resourceVersion'), codeAndMessage(repeatedApply));
 
   const versionChangeApply = await apply('v1', 'old', { host: 'x' });
   t.strictSame(fieldsByManager(versionChangeApply), { new: 'v1 f:host f:port', old: 'v1 f:host' }, codeAndMessage(versionChangeApply));
@@ -392,7 +392,7 @@ t.test('fields keep their owners in each version', async (t) => {
   t.strictSame(fieldsByManager(forcedApply), { new: 'v1 f:host f:port' }, codeAndMessage(forcedApply));
   await apply('v1beta1', 'old', { hostPort: 'y:1' });
   const query = { fieldManager: 'editor' };
-  const editResponse = await call('PATCH', `${v1}/a`, { body: { spec: { port: '2' } }, headers: mergePatchHeaders, query });
+  const editResponse = await call('PATCH', `${v1Path}/a`, { body: { spec: { port: '2' } }, headers: mergePatchHeaders, query });
   t.strictSame(fieldsByManager(editResponse), { new: 'v1 f:host', editor: 'v1 f:port' }, codeAndMessage(editResponse));
 });
 
@@ -402,7 +402,7 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
   const clientConfig = { url: `${hook.url}/convert`, caBundle: Buffer.from('later').toString('base64') };
   const conversion = { strategy: 'Webhook', webhook: { clientConfig, conversionReviewVersions: ['v1'] } };
   const names = { plural: 'crontabs', kind: 'CronTab' };
-  const spec = { group: otherGroup, scope: 'Namespaced', names, versions: versions('v1'), conversion };
+  const spec = { group: otherGroup, scope: 'Namespaced', names, versions: makeVersions('v1'), conversion };
   const path = `${crdsPath}/crontabs.${otherGroup}`;
   t.equal((await call('POST', crdsPath, { body: { metadata: { name: `crontabs.${otherGroup}` }, spec } })).code, 201);
   await eventually('decided', async () => (await call('GET', path)).text.includes('"Established"'));
@@ -415,12 +415,12 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
       message: 'The conversion webhook CABundle is invalid',
     },
   ]);
-  const served = async () => (await call('GET', `/apis/${otherGroup}/v1/crontabs`)).code;
-  t.equal(await served(), 404);
+  const fetchListCode = async () => (await call('GET', `/apis/${otherGroup}/v1/crontabs`)).code;
+  t.equal(await fetchListCode(), 404);
   const correctedSpec = { conversion: { webhook: { clientConfig: { caBundle: hook.caBundle } } } };
   const headers = { 'content-type': 'application/merge-patch+json' };
   t.equal((await call('PATCH', path, { body: { spec: correctedSpec }, headers })).code, 200);
-  await eventually('served', async () => (await served()) === 200);
+  await eventually('served', async () => (await fetchListCode()) === 200);
 });
 
 t.test('a no-op write migrates an object to the new storage version', async (t) => {
@@ -428,16 +428,16 @@ t.test('a no-op write migrates an object to the new storage version', async (t) 
   const patch = (path: string, body: object) => call('PATCH', path, { headers: mergePatchHeaders, body });
   const crdPath = `${crdsPath}/crontabs.${group}`;
   for (const name of ['a', 'forgotten']) await call('POST', v1beta1Path, { body: makeBetaCronTab(name, 'x:1') });
-  const touch = async () => (await patch(`${v1beta1Path}/a`, {})).at('metadata.resourceVersion');
-  const initialVersion = await touch();
-  t.equal(await touch(), initialVersion, 'an object in the storage version is not written');
-  await patch(crdPath, { spec: { versions: versions('v1beta1') } });
-  await eventually('written', async () => (await touch()) !== initialVersion);
-  t.strictSame(await storedSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:1' } });
+  const sendEmptyPatch = async () => (await patch(`${v1beta1Path}/a`, {})).at('metadata.resourceVersion');
+  const initialVersion = await sendEmptyPatch();
+  t.equal(await sendEmptyPatch(), initialVersion, 'an object in the storage version is not written');
+  await patch(crdPath, { spec: { versions: makeVersions('v1beta1') } });
+  await eventually('written', async () => (await sendEmptyPatch()) !== initialVersion);
+  t.strictSame(await readStoredSpec(server, 'a'), { apiVersion: `${group}/v1beta1`, spec: { hostPort: 'x:1' } });
 
   await patch(`${crdPath}/status`, { status: { storedVersions: ['v1beta1'] } });
-  await patch(crdPath, { spec: { versions: versions('v1beta1').slice(1), conversion: null } });
-  await eventually('removed', async () => (await call('GET', `${v1}/a`)).code === 404);
+  await patch(crdPath, { spec: { versions: makeVersions('v1beta1').slice(1), conversion: null } });
+  await eventually('removed', async () => (await call('GET', `${v1Path}/a`)).code === 404);
   t.match((await call('GET', `${v1beta1Path}/a`)).json, { metadata: { generation: 1 }, spec: { hostPort: 'x:1' } });
   for (const path of [`${v1beta1Path}/forgotten`, v1beta1Path])
     t.match(

@@ -11,7 +11,7 @@ interface CrdNames {
 }
 
 const cronSpec = { type: 'string', pattern: '^(\\d+|\\*)(/\\d+)?(\\s+(\\d+|\\*)(/\\d+)?){4}$' };
-export const schema = {
+export const cronTabSchema = {
   type: 'object',
   properties: {
     spec: {
@@ -49,11 +49,11 @@ export const schema = {
     status: { type: 'object', properties: { replicas: integerSchema, labelSelector: stringSchema } },
   },
 };
-export const version = {
+export const cronTabVersion = {
   name: 'v1',
   served: true,
   storage: true,
-  schema: { openAPIV3Schema: schema },
+  schema: { openAPIV3Schema: cronTabSchema },
   subresources: {
     status: {},
     scale: {
@@ -77,7 +77,7 @@ export const cronTabNames: CrdNames = {
   categories: ['all'],
 };
 
-export function makeCrd(names: CrdNames, versions: readonly object[] = [version], group = 'stable.example.com') {
+export function makeCrd(names: CrdNames, versions: readonly object[] = [cronTabVersion], group = 'stable.example.com') {
   return {
     apiVersion: 'apiextensions.k8s.io/v1',
     kind: 'CustomResourceDefinition',

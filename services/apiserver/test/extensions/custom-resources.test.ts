@@ -1,12 +1,12 @@
 import t from 'tap';
 import { createInProcessTransport } from '../../src/index.js';
 import { type ApiResult, admin, eventually, pick, startReadyServer, type TestServer } from '../harness.js';
-import { cronTabsPath, makeCrd, makeCronTab, cronTabNames, schema, stringSchema, version } from './cron-tabs.js';
+import { cronTabsPath, makeCrd, makeCronTab, cronTabNames, cronTabSchema, stringSchema, cronTabVersion } from './cron-tabs.js';
 
 const crdsPath = '/apis/apiextensions.k8s.io/v1/customresourcedefinitions';
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const applyHeaders = { 'content-type': 'application/apply-patch+yaml' };
-const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
+const tableHeaders = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
 async function createCrd(server: TestServer, crd: ReturnType<typeof makeCrd>): Promise<void> {
   const response = await server.call('POST', crdsPath, { body: crd });
@@ -18,7 +18,7 @@ async function createCrd(server: TestServer, crd: ReturnType<typeof makeCrd>): P
   });
 }
 
-async function twoServers(test: {
+async function startTwoServers(test: {
   teardown(work: () => Promise<void>): void;
 }): Promise<readonly [TestServer, TestServer]> {
   const firstServer = await startReadyServer();
@@ -33,7 +33,7 @@ async function twoServers(test: {
 const codeAndMessage = (response: ApiResult) => `${response.code} ${String(response.at('message') ?? '')}`;
 
 t.test('every apiserver serves the objects of a new CRD immediately', async (t) => {
-  const [firstServer, secondServer] = await twoServers(t);
+  const [firstServer, secondServer] = await startTwoServers(t);
   t.equal((await firstServer.call('GET', cronTabsPath)).code, 404);
   await createCrd(firstServer, makeCrd(cronTabNames));
 
@@ -45,12 +45,12 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
   t.strictSame(createResponse.at('spec'), { cronSpec: '* * * * */5', extra: { any: { thing: [1] } }, replicas: 1 });
   t.strictSame((await firstServer.call('GET', `${cronTabsPath}/a`)).json, createResponse.json);
 
-  const strict = { fieldValidation: 'Strict' };
+  const strictQuery = { fieldValidation: 'Strict' };
   t.equal(
     codeAndMessage(
       await firstServer.call('POST', cronTabsPath, {
         body: makeCronTab('b', { cronSpec: '* * * * *', nope: 1 }),
-        query: strict,
+        query: strictQuery,
       }),
     ),
     '400 CronTab in version "v1" cannot be handled as a CronTab: strict decoding error: unknown field "spec.nope"',
@@ -88,7 +88,7 @@ t.test('every apiserver serves the objects of a new CRD immediately', async (t) 
 });
 
 t.test("errors match Kubernetes' messages, with their paths", async (t) => {
-  const [server] = await twoServers(t);
+  const [server] = await startTwoServers(t);
   await createCrd(server, makeCrd(cronTabNames));
   const rulesSkippedError =
     '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
@@ -136,7 +136,7 @@ t.test("errors match Kubernetes' messages, with their paths", async (t) => {
 });
 
 t.test('custom resources support /status, /scale and metadata.generation', async (t) => {
-  const [server] = await twoServers(t);
+  const [server] = await startTwoServers(t);
   await createCrd(server, makeCrd(cronTabNames));
   const path = `${cronTabsPath}/x`;
   const body = { ...makeCronTab('x', { cronSpec: '* * * * *' }), status: { replicas: 7 } };
@@ -157,11 +157,11 @@ t.test('custom resources support /status, /scale and metadata.generation', async
     spec: { replicas: 1 },
     status: { replicas: 3, selector: 'a=b' },
   });
-  const scaled = await server.call('PATCH', `${path}/scale`, {
+  const scaleResponse = await server.call('PATCH', `${path}/scale`, {
     body: { spec: { replicas: 4 } },
     headers: mergePatchHeaders,
   });
-  t.match(scaled.json, { spec: { replicas: 4 } });
+  t.match(scaleResponse.json, { spec: { replicas: 4 } });
   t.match((await server.call('GET', path)).json, { spec: { replicas: 4 }, metadata: { generation: 2 } });
   t.equal(
     (await server.call('PATCH', `${path}/scale`, { body: { spec: { replicas: 40 } }, headers: mergePatchHeaders })).code,
@@ -175,7 +175,7 @@ t.test('custom resources support /status, /scale and metadata.generation', async
 });
 
 t.test('patches, server-side apply and lists', async (t) => {
-  const [server, otherServer] = await twoServers(t);
+  const [server, otherServer] = await startTwoServers(t);
   await createCrd(server, makeCrd(cronTabNames));
   const path = `${cronTabsPath}/x`;
   const applyAs = (fieldManager: string, spec: object, force = 'false') =>
@@ -208,15 +208,15 @@ t.test('patches, server-side apply and lists', async (t) => {
   t.strictSame((await applyAs('three', { routes: [{ port: 2 }] })).at('spec.routes'), [
     { port: 2, proto: 'http' },
   ]);
-  const strategic = { 'content-type': 'application/strategic-merge-patch+json' };
-  t.equal((await server.call('PATCH', path, { body: {}, headers: strategic })).code, 415);
+  const strategicPatchHeaders = { 'content-type': 'application/strategic-merge-patch+json' };
+  t.equal((await server.call('PATCH', path, { body: {}, headers: strategicPatchHeaders })).code, 415);
 
   await otherServer.call('POST', cronTabsPath, { body: makeCronTab('y', { cronSpec: '1 * * * *', color: 'blue' }) });
-  const selected = (await server.call('GET', cronTabsPath, { query: { fieldSelector: 'spec.color=blue' } }))
+  const filteredList = (await server.call('GET', cronTabsPath, { query: { fieldSelector: 'spec.color=blue' } }))
     .json;
-  t.match(selected, { kind: 'CronTabList', items: [{ metadata: { name: 'y' } }] });
+  t.match(filteredList, { kind: 'CronTabList', items: [{ metadata: { name: 'y' } }] });
   t.equal((await server.call('GET', cronTabsPath, { query: { fieldSelector: 'spec.image=x' } })).code, 400);
-  const tableResponse = await server.call('GET', cronTabsPath, { headers: table });
+  const tableResponse = await server.call('GET', cronTabsPath, { headers: tableHeaders });
   t.match(tableResponse.at('columnDefinitions'), [
     { name: 'Name', format: 'name' },
     { name: 'Spec', description: 'when' },
@@ -229,7 +229,7 @@ t.test('patches, server-side apply and lists', async (t) => {
 });
 
 t.test('the metadata of an embedded object may only have fields of ObjectMeta', async (t) => {
-  const [server] = await twoServers(t);
+  const [server] = await startTwoServers(t);
   const template = {
     type: 'object',
     'x-kubernetes-embedded-resource': true,
@@ -265,8 +265,8 @@ t.test('the metadata of an embedded object may only have fields of ObjectMeta', 
 });
 
 t.test('after a schema change, stored objects are pruned and defaulted by the new schema', async (t) => {
-  const [server, otherServer] = await twoServers(t);
-  const simple = (name: string, overrides: object, properties: object) => ({
+  const [server, otherServer] = await startTwoServers(t);
+  const makeVersion = (name: string, overrides: object, properties: object) => ({
     name,
     served: true,
     storage: false,
@@ -274,13 +274,13 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
     ...overrides,
   });
   const names = { plural: 'crontabs', kind: 'CronTab' };
-  await createCrd(server, makeCrd(names, [simple('v1', { storage: true }, { a: stringSchema, b: stringSchema })]));
+  await createCrd(server, makeCrd(names, [makeVersion('v1', { storage: true }, { a: stringSchema, b: stringSchema })]));
   await server.call('POST', cronTabsPath, { body: makeCronTab('x', { a: 'a', b: 'b' }) });
   const path = `${crdsPath}/crontabs.stable.example.com`;
   const versions = [
-    simple('v1', {}, { a: stringSchema, c: { type: 'string', default: 'd' } }),
-    simple('v2', { storage: true }, { a: stringSchema }),
-    simple('v1beta1', { deprecated: true }, { a: stringSchema }),
+    makeVersion('v1', {}, { a: stringSchema, c: { type: 'string', default: 'd' } }),
+    makeVersion('v2', { storage: true }, { a: stringSchema }),
+    makeVersion('v1beta1', { deprecated: true }, { a: stringSchema }),
   ];
   t.equal((await server.call('PATCH', path, { body: { spec: { versions } }, headers: mergePatchHeaders })).code, 200);
   await eventually(
@@ -304,7 +304,7 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
 });
 
 t.test('names that are in use are refused', async (t) => {
-  const [server] = await twoServers(t);
+  const [server] = await startTwoServers(t);
   await createCrd(server, makeCrd(cronTabNames));
   const conflictingCrd = makeCrd({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
   t.equal((await server.call('POST', crdsPath, { body: conflictingCrd })).code, 201);
@@ -344,7 +344,7 @@ async function watchToEnd(server: TestServer): Promise<string[]> {
 }
 
 t.test('objects are deleted before their CRD', async (t) => {
-  const [server, otherServer] = await twoServers(t);
+  const [server, otherServer] = await startTwoServers(t);
   await createCrd(server, makeCrd(cronTabNames));
   await server.call('POST', cronTabsPath, { body: makeCronTab('x', { cronSpec: '* * * * *' }) });
   const finalizerObject = {
@@ -353,7 +353,7 @@ t.test('objects are deleted before their CRD', async (t) => {
   };
   await server.call('POST', cronTabsPath, { body: finalizerObject });
   const path = `${crdsPath}/crontabs.stable.example.com`;
-  const watched = [watchToEnd(server), watchToEnd(otherServer)];
+  const pendingWatches = [watchToEnd(server), watchToEnd(otherServer)];
   const deleteResponse = await otherServer.call('DELETE', path);
   t.match(deleteResponse.json, {
     metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
@@ -374,7 +374,7 @@ t.test('objects are deleted before their CRD', async (t) => {
     headers: mergePatchHeaders,
   });
   await eventually('gone', async () => (await server.call('GET', path)).code === 404);
-  for (const types of await Promise.all(watched))
+  for (const types of await Promise.all(pendingWatches))
     t.equal(types.filter((type) => type === 'DELETED').length, 2, 'watches report the deletions');
   for (const instance of [server, otherServer]) {
     await eventually('not served', async () => (await instance.call('GET', cronTabsPath)).code === 404);
@@ -386,7 +386,7 @@ t.test('objects are deleted before their CRD', async (t) => {
 });
 
 t.test('custom kinds with the name of a built-in one are not confused with it', async (t) => {
-  const [server] = await twoServers(t);
+  const [server] = await startTwoServers(t);
   const freeFormSchema = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true };
   const schemalessVersion = {
     name: 'v1',
@@ -412,11 +412,11 @@ t.test('custom kinds with the name of a built-in one are not confused with it', 
 });
 
 t.test('a CRD whose rules do not compile is refused', async (t) => {
-  const [server] = await twoServers(t);
+  const [server] = await startTwoServers(t);
   const rules = [{ rule: 'self.nothing > 1' }];
   const invalidVersion = {
-    ...version,
-    schema: { openAPIV3Schema: { ...schema, 'x-kubernetes-validations': rules } },
+    ...cronTabVersion,
+    schema: { openAPIV3Schema: { ...cronTabSchema, 'x-kubernetes-validations': rules } },
   };
   t.equal(
     codeAndMessage(await server.call('POST', crdsPath, { body: makeCrd(cronTabNames, [invalidVersion]) })),

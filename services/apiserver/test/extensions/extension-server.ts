@@ -81,13 +81,13 @@ export async function startExtension(
     const chunks: Buffer[] = [];
     for await (const chunk of request) chunks.push(chunk);
     const { socket, method = '', url = '', headersDistinct: headers } = request;
-    const trusted = socket instanceof TLSSocket && socket.authorized;
-    const proxyCommonName = trusted ? String(socket.getPeerCertificate().subject.CN) : undefined;
+    const isTrusted = socket instanceof TLSSocket && socket.authorized;
+    const proxyCommonName = isTrusted ? String(socket.getPeerCertificate().subject.CN) : undefined;
     requests.push({ method, url, headers, body: Buffer.concat(chunks).toString(), proxyCommonName });
     const [path = ''] = url.split('?');
     const document = documentsByPath[path];
     const code = path === versionPath ? state.discoveryCode : document === undefined ? 404 : 200;
-    if (url.includes('watch=')) return watch(response);
+    if (url.includes('watch=')) return serveWatch(response);
     if (path.endsWith('/moved')) return response.writeHead(302, { location: 'https://127.0.0.1/' }).end('x');
     if (path.endsWith('/late')) {
       response.on('close', () => {
@@ -135,7 +135,7 @@ export async function startExtension(
 }
 
 /** Sends an event immediately, and a second one after 200 ms. */
-function watch(response: ServerResponse): void {
+function serveWatch(response: ServerResponse): void {
   response.writeHead(200, { 'content-type': 'application/json' });
   response.write('{"type":"ADDED"}\n');
   setTimeout(() => response.write('{"type":"DELETED"}\n'), 200);

@@ -79,7 +79,7 @@ const { schema } = fc.letrec((tie) => ({
 }));
 
 /** Schemas that are always valid, so that the objects are tested too. */
-const { sound } = fc.letrec((tie) => ({
+const { sound: validSchema } = fc.letrec((tie) => ({
   sound: fc.oneof(
     { maxDepth: 3 },
     fc.constantFrom(
@@ -139,7 +139,7 @@ t.test('custom objects with random content cause no unexpected server error', as
   t.teardown(() => server.stop());
   let crdCount = 0;
   await fc.assert(
-    fc.asyncProperty(sound, fc.array(value, { minLength: 4, maxLength: 4 }), async (spec, values) => {
+    fc.asyncProperty(validSchema, fc.array(value, { minLength: 4, maxLength: 4 }), async (spec, values) => {
       crdCount += 1;
       const plural = `x${crdCount}`;
       const crdResponse = await server.call('POST', crdsPath, { body: makeCrd(plural, { spec }) });

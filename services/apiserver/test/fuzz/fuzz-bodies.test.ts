@@ -1,4 +1,4 @@
-// Fuzzes request bodies with corrupted, random and deliberately expensive input. `send` throws on an
+// Fuzzes request bodies with corrupted, random and deliberately expensive input. `sendAndCheck` throws on an
 // unexpected 5xx or excessive CPU time.
 
 import { request } from 'node:https';
@@ -11,7 +11,7 @@ import { decodeProtobuf } from '../../src/protobuf/decode.js';
 import { encodeProtobuf } from '../../src/protobuf/encode.js';
 import { startServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
-import { checkProperty, send } from './fuzz-support.js';
+import { checkProperty, sendAndCheck } from './fuzz-support.js';
 
 const runCount = 200;
 const server = await startServerWithVersion();
@@ -37,7 +37,7 @@ const metadata = {
 };
 
 /** One object per kind in JSON, YAML and Protobuf. Dry runs make sure that nothing is stored. */
-const seeds = kinds.flatMap((kind) => {
+const seedBodies = kinds.flatMap((kind) => {
   const {
     name = 'sample',
     status: _status,
@@ -84,12 +84,12 @@ function applyMutations(
 
 t.test('mutated bodies cause no unexpected server error', async (t) => {
   const property = fc.asyncProperty(
-    fc.constantFrom(...seeds),
+    fc.constantFrom(...seedBodies),
     fc.array(mutation, { minLength: 1, maxLength: 4 }),
     fc.constantFrom('Strict', 'Warn', 'Ignore'),
     async ({ path, type, bytes }, mutations, fieldValidation) => {
       const body = applyMutations(bytes, mutations);
-      await send(server, {
+      await sendAndCheck(server, {
         method: 'POST',
         path,
         body,
@@ -102,7 +102,7 @@ t.test('mutated bodies cause no unexpected server error', async (t) => {
 });
 
 t.test('protobuf bytes result in an object or a ProtobufError', async (t) => {
-  const protobufSeeds = seeds.filter(({ type }) => type.includes('protobuf'));
+  const protobufSeeds = seedBodies.filter(({ type }) => type.includes('protobuf'));
   const property = fc.asyncProperty(
     fc.constantFrom(...protobufSeeds),
     fc.array(mutation, { minLength: 1, maxLength: 6 }),
@@ -119,13 +119,13 @@ t.test('protobuf bytes result in an object or a ProtobufError', async (t) => {
 
 t.test('random bodies of each content type cause no unexpected server error', async (t) => {
   const property = fc.asyncProperty(
-    fc.constantFrom(...seeds),
+    fc.constantFrom(...seedBodies),
     fc.oneof(
       fc.uint8Array({ maxLength: 400 }),
       fc.json({ maxDepth: 8 }).map((json) => encoder.encode(json)),
     ),
     async ({ path, type }, body) => {
-      await send(server, {
+      await sendAndCheck(server, {
         method: 'POST',
         path,
         body,
@@ -200,7 +200,7 @@ for (const [name, type, body] of expensiveBodies) {
     t.test(`${name} to ${path.split('/').at(-1)}`, async (t) => {
       const headers = { 'content-type': type };
       const query = { dryRun: 'All', fieldValidation: 'Strict' };
-      const { code } = await send(server, {
+      const { code } = await sendAndCheck(server, {
         method: 'POST',
         path,
         body: encoder.encode(body),
@@ -220,7 +220,7 @@ function postOverHttps(
 ): Promise<number | 'cut'> {
   const tls = server.identities.admin;
   return new Promise((resolve) => {
-    const sent = request(
+    const clientRequest = request(
       `https://127.0.0.1:${server.apiserver.secureAddress.port}/api/v1/namespaces/default/configmaps`,
       {
         method: 'POST',
@@ -235,16 +235,16 @@ function postOverHttps(
         resolve(response.statusCode ?? 0);
       },
     );
-    sent.on('error', () => resolve('cut'));
-    if (cutAt === undefined) sent.end(bytes);
-    else sent.write(bytes.subarray(0, cutAt), () => sent.destroy());
+    clientRequest.on('error', () => resolve('cut'));
+    if (cutAt === undefined) clientRequest.end(bytes);
+    else clientRequest.write(bytes.subarray(0, cutAt), () => clientRequest.destroy());
   });
 }
 
 t.test('bodies that are too long, too short or missing', async (t) => {
-  const whole = Buffer.from(JSON.stringify({ metadata: { name: 'cut' }, data: { a: 'x'.repeat(10_000) } }));
-  for (const cutAt of [0, 1, 17, 5_000, whole.length - 1])
-    t.equal(await postOverHttps(whole, { 'content-length': String(whole.length) }, cutAt), 'cut');
+  const fullBody = Buffer.from(JSON.stringify({ metadata: { name: 'cut' }, data: { a: 'x'.repeat(10_000) } }));
+  for (const cutAt of [0, 1, 17, 5_000, fullBody.length - 1])
+    t.equal(await postOverHttps(fullBody, { 'content-length': String(fullBody.length) }, cutAt), 'cut');
   t.equal(
     await postOverHttps(
       Buffer.from(JSON.stringify({ metadata: { name: 'big' }, data: { a: 'x'.repeat(4 * 2 ** 20) } })),
@@ -254,7 +254,7 @@ t.test('bodies that are too long, too short or missing', async (t) => {
   );
   t.match(await postOverHttps(Buffer.alloc(40 * 2 ** 20, 0x20), {}), /^(413|cut)$/);
   t.equal(await postOverHttps(Buffer.from('{"metadata":{"name":"cut"}'), {}), 400);
-  const { text } = await send(server, { method: 'GET', path: '/api/v1/namespaces/default/configmaps' });
+  const { text } = await sendAndCheck(server, { method: 'GET', path: '/api/v1/namespaces/default/configmaps' });
   t.notMatch(text, /"name":"(cut|big)"/, 'the refused bodies are not stored');
   t.equal(await postOverHttps(Buffer.from('{"metadata":{"name":"fine"}}'), {}), 201, 'a valid body works');
 });

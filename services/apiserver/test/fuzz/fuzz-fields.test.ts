@@ -15,7 +15,7 @@ import { decodeProtobuf } from '../../src/protobuf/decode.js';
 import { encodeProtobuf } from '../../src/protobuf/encode.js';
 import { startServerWithVersion } from '../harness.js';
 import { samples } from '../samples.js';
-import { checkProperty, send } from './fuzz-support.js';
+import { checkProperty, sendAndCheck } from './fuzz-support.js';
 import { randomObject } from './random-objects.js';
 
 const runCount = 12;
@@ -34,21 +34,21 @@ const fieldsSetOnCreate: Readonly<Record<string, readonly string[]>> = {
 /**
  * Lists values that are missing or different in the response. Null and empty lists and maps may be omitted.
  */
-function lostFields(sent: unknown, returnedValue: unknown, path: string): string[] {
-  if (sent === null || sent === undefined) return [];
-  if (Array.isArray(sent)) {
-    if (sent.length === 0 && (returnedValue ?? undefined) === undefined) return [];
-    if (!Array.isArray(returnedValue) || returnedValue.length !== sent.length) return [`${path}: ${JSON.stringify(returnedValue)}`];
-    return sent.flatMap((item, index) => lostFields(item, returnedValue[index], `${path}[${index}]`));
+function lostFields(sentValue: unknown, returnedValue: unknown, path: string): string[] {
+  if (sentValue === null || sentValue === undefined) return [];
+  if (Array.isArray(sentValue)) {
+    if (sentValue.length === 0 && (returnedValue ?? undefined) === undefined) return [];
+    if (!Array.isArray(returnedValue) || returnedValue.length !== sentValue.length) return [`${path}: ${JSON.stringify(returnedValue)}`];
+    return sentValue.flatMap((item, index) => lostFields(item, returnedValue[index], `${path}[${index}]`));
   }
-  if (isObject(sent)) {
-    if (Object.keys(sent).length === 0 && returnedValue === undefined) return [];
+  if (isObject(sentValue)) {
+    if (Object.keys(sentValue).length === 0 && returnedValue === undefined) return [];
     if (!isObject(returnedValue)) return [`${path}: ${JSON.stringify(returnedValue)}`];
-    return Object.entries(sent).flatMap(([key, value]) =>
+    return Object.entries(sentValue).flatMap(([key, value]) =>
       lostFields(value, returnedValue[key], path === '' ? key : `${path}.${key}`),
     );
   }
-  return Object.is(sent, returnedValue) ? [] : [`${path}: ${JSON.stringify(sent)} became ${JSON.stringify(returnedValue)}`];
+  return Object.is(sentValue, returnedValue) ? [] : [`${path}: ${JSON.stringify(sentValue)} became ${JSON.stringify(returnedValue)}`];
 }
 
 function makeBody(kind: (typeof kinds)[number], fields: Record<string, unknown>, name = 'sample') {
@@ -81,24 +81,24 @@ for (const kind of kinds.filter((candidate) => candidate.kind !== 'Namespace')) 
       const name = draw(fc.constantFrom, ...Object.keys(randomFields), '');
       const body = { ...sample, ...(name === '' ? {} : { [name]: randomFields[name] }) };
       const { object: decodedObject } = tryDecode(kind, body);
-      const createResponse = await send(server, { method: 'POST', path, body });
+      const createResponse = await sendAndCheck(server, { method: 'POST', path, body });
       if (createResponse.code !== 201 || decodedObject === undefined) return;
       acceptedCount += 1;
       applyLateRules(kind, decodedObject);
-      const update = async () => {
-        const getResponse = await send(server, { method: 'GET', path: samplePath });
+      const readAndWriteBack = async () => {
+        const getResponse = await sendAndCheck(server, { method: 'GET', path: samplePath });
         const body = isObject(getResponse.json) ? getResponse.json : {};
-        return [getResponse, await send(server, { method: 'PUT', path: samplePath, body })] as const;
+        return [getResponse, await sendAndCheck(server, { method: 'PUT', path: samplePath, body })] as const;
       };
-      let [got, putResponse] = await update();
+      let [got, putResponse] = await readAndWriteBack();
       // The server writes the status of some new objects, such as CustomResourceDefinitions.
-      for (let attempt = 0; putResponse.code === 409 && attempt < 10; attempt += 1) [got, putResponse] = await update();
-      const secondGet = await send(server, { method: 'GET', path: samplePath });
-      await send(server, { method: 'DELETE', path: samplePath, body: { gracePeriodSeconds: 0 } });
+      for (let attempt = 0; putResponse.code === 409 && attempt < 10; attempt += 1) [got, putResponse] = await readAndWriteBack();
+      const secondGet = await sendAndCheck(server, { method: 'GET', path: samplePath });
+      await sendAndCheck(server, { method: 'DELETE', path: samplePath, body: { gracePeriodSeconds: 0 } });
       // Defaults replace zero values.
       const isDefaulted = (loss: string) => /: (0|"") became (?!undefined)/.test(loss);
-      const stored = Object.entries(decodedObject);
-      const fields = Object.fromEntries(stored.filter(([field]) => !serverManagedFields.has(field)));
+      const decodedEntries = Object.entries(decodedObject);
+      const fields = Object.fromEntries(decodedEntries.filter(([field]) => !serverManagedFields.has(field)));
       // The stringData of a Secret replaces its data with the same keys.
       const replacedFields = Object.keys(decodedObject.stringData ?? {}).map((key) => `data.${key}:`);
       const ignoredFields = [...(fieldsSetOnCreate[kind.kind] ?? []), ...replacedFields];

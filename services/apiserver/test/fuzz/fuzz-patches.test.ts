@@ -5,7 +5,7 @@ import { deepEqual, deploymentKind, groupVersionOf, isObject, podKind, serviceKi
 import fc from 'fast-check';
 import t from 'tap';
 import { startReadyServer } from '../harness.js';
-import { checkProperty, send } from './fuzz-support.js';
+import { checkProperty, sendAndCheck } from './fuzz-support.js';
 import { randomObject } from './random-objects.js';
 
 const runCount = 60;
@@ -103,7 +103,7 @@ const operation = fc.record(
   },
   { requiredKeys: ['op', 'path'] },
 );
-const types = {
+const patchesByContentType = {
   'application/json-patch+json': fc.oneof(fc.array(operation, { maxLength: 4 }), randomJson),
   'application/merge-patch+json': randomJson,
   'application/strategic-merge-patch+json': randomJson,
@@ -117,11 +117,11 @@ async function patchAndVerify(
   body: unknown,
   query: Record<string, string>,
 ): Promise<void> {
-  const storedBefore = await send(server, { method: 'GET', path });
+  const storedBefore = await sendAndCheck(server, { method: 'GET', path });
   const bytes = new TextEncoder().encode(JSON.stringify(body));
   const headers = { 'content-type': type };
-  const response = await send(server, { method: 'PATCH', path, body: bytes, headers, query });
-  const storedAfter = await send(server, { method: 'GET', path });
+  const response = await sendAndCheck(server, { method: 'PATCH', path, body: bytes, headers, query });
+  const storedAfter = await sendAndCheck(server, { method: 'GET', path });
   const expectedState = response.code < 300 && query.dryRun === undefined ? response : storedBefore;
   if (!deepEqual(storedAfter.json, expectedState.json))
     throw new Error(
@@ -146,22 +146,22 @@ for (const { kind, path, body } of targets) {
     const created = await server.call('POST', path, { body });
     if (created.code !== 201) throw new Error(created.text);
   };
-  for (const [type, patch] of Object.entries(types)) {
+  for (const [type, patch] of Object.entries(patchesByContentType)) {
     t.test(`${kind.kind}: ${type}`, async (t) => {
       const property = fc.asyncProperty(
         patch,
         query,
         fc.constantFrom('', '', '', '/status', '/scale'),
-        async (randomPatch, parameters, sub) => {
+        async (randomPatch, parameters, subresource) => {
           // An apply without apiVersion and kind is rejected before its fields are read.
           const typeMeta = { apiVersion: groupVersionOf(kind), kind: kind.kind };
           const patchBody = type.includes('apply') && isObject(randomPatch) ? { ...typeMeta, ...randomPatch } : randomPatch;
           await ensureObjectExists();
-          if (sub === '') await patchAndVerify(samplePath, type, patchBody, parameters);
+          if (subresource === '') await patchAndVerify(samplePath, type, patchBody, parameters);
           else
-            await send(server, {
+            await sendAndCheck(server, {
               method: 'PATCH',
-              path: `${samplePath}${sub}`,
+              path: `${samplePath}${subresource}`,
               headers: { 'content-type': type },
               query: parameters,
               body: new TextEncoder().encode(JSON.stringify(patchBody)),
@@ -174,11 +174,11 @@ for (const { kind, path, body } of targets) {
   t.test(`${kind.kind}: several managers apply and merge random partial objects`, async (t) => {
     const property = fc.asyncProperty(
       fc.gen(),
-      fc.constantFrom(...Object.keys(types)),
+      fc.constantFrom(...Object.keys(patchesByContentType)),
       async (draw, type) => {
         await ensureObjectExists();
         const fragment = randomObject(draw, kind.schema, 0);
-        const whole = {
+        const fullObject = {
           apiVersion: kind.group === '' ? 'v1' : `${kind.group}/${kind.version}`,
           kind: kind.kind,
           metadata: { name: 'x' },
@@ -186,7 +186,7 @@ for (const { kind, path, body } of targets) {
         };
         const patchBody = type.includes('json-patch')
           ? Object.entries(fragment).map(([name, value]) => ({ op: 'add', path: `/${name}`, value }))
-          : whole;
+          : fullObject;
         const fieldManager = draw(fc.constantFrom, 'm', 'n', 'o');
         await patchAndVerify(
           samplePath,

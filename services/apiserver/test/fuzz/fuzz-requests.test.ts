@@ -1,9 +1,9 @@
-// Fuzzes paths, query parameters and headers. `send` throws on an unexpected 5xx or excessive CPU time.
+// Fuzzes paths, query parameters and headers. `sendAndCheck` throws on an unexpected 5xx or excessive CPU time.
 
 import fc from 'fast-check';
 import t from 'tap';
 import { startReadyServer } from '../harness.js';
-import { checkProperty, type FuzzRequest, send } from './fuzz-support.js';
+import { checkProperty, type FuzzRequest, sendAndCheck } from './fuzz-support.js';
 
 const runCount = 250;
 
@@ -14,7 +14,7 @@ for (let index = 0; index < 12; index += 1)
     body: { metadata: { name: `c${index}`, labels: { n: String(index), a: 'b' } }, data: { k: 'v'.repeat(index) } },
   });
 const firstPage = await server.call('GET', '/api/v1/configmaps', { query: { limit: '3' } });
-const token = String(firstPage.at('metadata.continue'));
+const validContinueToken = String(firstPage.at('metadata.continue'));
 
 /** Parameter values: strings that are valid for some parameter, edge cases, and random strings. */
 const parameterValue = fc.oneof(
@@ -79,10 +79,10 @@ const fieldSelector = fc.oneof(
   parameterValue,
 );
 const continueToken = fc.oneof(
-  fc.constant(token),
+  fc.constant(validContinueToken),
   fc
-    .tuple(fc.nat({ max: token.length }), fc.constantFrom('', 'A', '=', '%'))
-    .map(([index, replacement]) => token.slice(0, index) + replacement + token.slice(index + 1)),
+    .tuple(fc.nat({ max: validContinueToken.length }), fc.constantFrom('', 'A', '=', '%'))
+    .map(([index, replacement]) => validContinueToken.slice(0, index) + replacement + validContinueToken.slice(index + 1)),
   fc
     .record({ v: parameterValue, rv: fc.oneof(fc.integer(), parameterValue), start: parameterValue })
     .map((parts) => Buffer.from(JSON.stringify(parts)).toString('base64url')),
@@ -218,22 +218,22 @@ const method = fc.constantFrom('GET', 'GET', 'GET', 'GET', 'POST', 'PUT', 'PATCH
 >;
 
 t.test('reads with random parameters and headers cause no unexpected server error', async (t) => {
-  const property = fc.asyncProperty(path, query, headers, async (requestPath, parameters, sent) => {
-    await send(server, { method: 'GET', path: requestPath, query: parameters, headers: sent });
+  const property = fc.asyncProperty(path, query, headers, async (requestPath, parameters, requestHeaders) => {
+    await sendAndCheck(server, { method: 'GET', path: requestPath, query: parameters, headers: requestHeaders });
   });
   await checkProperty(t, 'a read', property, runCount);
 });
 
 t.test('watches with random parameters cause no unexpected server error', async (t) => {
-  const watched = fc.constantFrom(
+  const watchPath = fc.constantFrom(
     '/api/v1/configmaps',
     '/api/v1/namespaces/default/configmaps/c1',
     '/api/v1/pods',
     '/apis/apps/v1/deployments',
   );
-  const property = fc.asyncProperty(watched, query, accept, async (requestPath, parameters, mediaType) => {
-    const timed = { timeoutSeconds: '1', ...parameters, watch: 'true' };
-    await send(server, { method: 'GET', path: requestPath, query: timed, headers: { accept: mediaType } });
+  const property = fc.asyncProperty(watchPath, query, accept, async (requestPath, parameters, mediaType) => {
+    const watchQuery = { timeoutSeconds: '1', ...parameters, watch: 'true' };
+    await sendAndCheck(server, { method: 'GET', path: requestPath, query: watchQuery, headers: { accept: mediaType } });
   });
   await checkProperty(t, 'a watch', property, runCount / 2);
 });
@@ -250,12 +250,12 @@ t.test('random methods, paths and bodies cause no unexpected server error', asyn
     query,
     headers,
     body,
-    async (verb, requestPath, parameters, sent, bytes) => {
-      await send(server, {
+    async (verb, requestPath, parameters, requestHeaders, bytes) => {
+      await sendAndCheck(server, {
         method: verb,
         path: requestPath,
         query: { ...parameters, dryRun: 'All' },
-        headers: sent,
+        headers: requestHeaders,
         body: bytes,
       });
     },
@@ -280,11 +280,11 @@ t.test('deletions with any options delete only the named objects', async (t) => 
     fc.uint8Array({ maxLength: 40 }),
   );
   const countConfigMaps = async () => {
-    const response = await send(server, { method: 'GET', path: '/api/v1/configmaps' });
+    const response = await sendAndCheck(server, { method: 'GET', path: '/api/v1/configmaps' });
     return (response.text.match(/"name":"c\d+"/g) ?? []).length;
   };
   const property = fc.asyncProperty(body, query, async (options, parameters) => {
-    await send(server, {
+    await sendAndCheck(server, {
       method: 'DELETE',
       path: '/api/v1/namespaces/default/configmaps/not-there',
       query: parameters,

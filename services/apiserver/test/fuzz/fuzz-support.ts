@@ -38,7 +38,7 @@ const expected500Errors =
  * Sends a request and checks the rules for all responses: no unexpected 5xx, errors are a Status, and the CPU
  * time is below the limit. The body of a successful watch is not read.
  */
-export async function send(server: TestServer, request: FuzzRequest): Promise<FuzzResponse> {
+export async function sendAndCheck(server: TestServer, request: FuzzRequest): Promise<FuzzResponse> {
   const transport = createInProcessTransport(server.world, server.apiserver.handler, admin);
   const body =
     request.body === undefined || request.body instanceof Uint8Array
@@ -87,8 +87,8 @@ export async function checkProperty<T extends unknown[]>(
   property: fc.IAsyncProperty<T>,
   runCount: number,
 ): Promise<void> {
-  const seed = fixedSeed === undefined ? {} : { seed: Number(fixedSeed) };
-  const result = await fc.check(property, { numRuns: runCount * runsMultiplier, ...seed, endOnFailure: false });
+  const seedOption = fixedSeed === undefined ? {} : { seed: Number(fixedSeed) };
+  const result = await fc.check(property, { numRuns: runCount * runsMultiplier, ...seedOption, endOnFailure: false });
   const error = result.errorInstance instanceof Error ? result.errorInstance.stack : result.errorInstance;
   const failureDetails = result.failed
     ? `KUBELAB_FUZZ_SEED=${result.seed} path ${result.counterexamplePath}: ${error}\nby ${fc.stringify(result.counterexample)}`

@@ -5,7 +5,7 @@ import { startServerWithVersion } from '../harness.js';
 import { randomObject } from './random-objects.js';
 
 const runsPerKind = 40;
-const table = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
+const tableHeaders = { accept: 'application/json;as=Table;v=v1;g=meta.k8s.io' };
 
 t.test('a random object is rejected, or can be written back, shown as a Table and deleted', async (t) => {
   const server = await startServerWithVersion();
@@ -24,12 +24,12 @@ t.test('a random object is rejected, or can be written back, shown as a Table an
     if (putResponse.code !== 200) throw new Error(`sending the response back is refused: ${putResponse.text}`);
     if (putResponse.at('metadata.resourceVersion') !== createResponse.at('metadata.resourceVersion'))
       throw new Error(`sending the response back changes it: ${createResponse.text} became ${putResponse.text}`);
-    const status = await call('PATCH', `${samplePath}/status`, {
+    const statusResponse = await call('PATCH', `${samplePath}/status`, {
       body: { status: body.status ?? {} },
       headers: { 'content-type': 'application/merge-patch+json' },
     });
-    if (status.code >= 500) throw new Error(`status: ${status.text}`);
-    const tableResponse = await call('GET', samplePath, { headers: table });
+    if (statusResponse.code >= 500) throw new Error(`status: ${statusResponse.text}`);
+    const tableResponse = await call('GET', samplePath, { headers: tableHeaders });
     if (tableResponse.code !== 200) throw new Error(`not printed: ${tableResponse.text}`);
     const deleteResponse = await call('DELETE', samplePath, {
       body: { propagationPolicy: 'Background', gracePeriodSeconds: 0 },

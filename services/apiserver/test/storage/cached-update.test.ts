@@ -34,25 +34,25 @@ t.test('an update of a cached object reads nothing from the store', async (t) =>
 });
 
 t.test('writes through an apiserver with a stale cache apply to the latest stored object', async (t) => {
-  const stale = await startReadyServer();
-  t.teardown(() => stale.stop());
-  const otherServer = await startReadyServer(stale.store, 'apiserver-1');
+  const staleServer = await startReadyServer();
+  t.teardown(() => staleServer.stop());
+  const otherServer = await startReadyServer(staleServer.store, 'apiserver-1');
   t.teardown(() => otherServer.stop());
-  const firstVersion = await createConfigMap(stale, 'shared');
-  await stale.call('GET', configMapsPath);
-  stale.store.watchDelayMs = 4_000;
+  const firstVersion = await createConfigMap(staleServer, 'shared');
+  await staleServer.call('GET', configMapsPath);
+  staleServer.store.watchDelayMs = 4_000;
   const patchData = (server: TestServer, data: object) =>
     server.call('PATCH', `${configMapsPath}/shared`, { body: { data }, headers: mergePatchHeaders });
   const secondVersion = (await patchData(otherServer, { b: '2' })).at('metadata.resourceVersion');
   t.strictSame(
-    (await patchData(stale, { a: '1' })).at('data'),
+    (await patchData(staleServer, { a: '1' })).at('data'),
     { a: '1', b: '2' },
     'a no-op returns fresh data',
   );
-  t.strictSame((await patchData(stale, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
+  t.strictSame((await patchData(staleServer, { c: '3' })).at('data'), { a: '1', b: '2', c: '3' });
   const putWithVersion = (resourceVersion: unknown) => {
     const metadata = { name: 'shared', resourceVersion };
-    return stale.call('PUT', `${configMapsPath}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
+    return staleServer.call('PUT', `${configMapsPath}/shared`, { body: { apiVersion: 'v1', kind: 'ConfigMap', metadata } });
   };
   t.equal(
     (await putWithVersion(firstVersion)).code,
@@ -67,22 +67,22 @@ t.test('writes through an apiserver with a stale cache apply to the latest store
     'a PUT with the latest resourceVersion succeeds, although the cache is behind',
   );
   await otherServer.call('DELETE', `${configMapsPath}/shared`);
-  t.equal((await patchData(stale, { d: '4' })).code, 404);
+  t.equal((await patchData(staleServer, { d: '4' })).code, 404);
 });
 
 t.test('a retried apply owns only the fields that it sent', async (t) => {
-  const stale = await startReadyServer();
-  t.teardown(() => stale.stop());
-  const otherServer = await startReadyServer(stale.store, 'apiserver-1');
+  const staleServer = await startReadyServer();
+  t.teardown(() => staleServer.stop());
+  const otherServer = await startReadyServer(staleServer.store, 'apiserver-1');
   t.teardown(() => otherServer.stop());
   const spec = { ports: [{ name: 'a', port: 80 }], selector: { app: 'a' } };
   const servicesPath = '/api/v1/namespaces/default/services';
-  await stale.call('POST', servicesPath, { body: { metadata: { name: 'web' }, spec } });
-  await stale.call('GET', servicesPath);
-  stale.store.watchDelayMs = 4_000;
+  await staleServer.call('POST', servicesPath, { body: { metadata: { name: 'web' }, spec } });
+  await staleServer.call('GET', servicesPath);
+  staleServer.store.watchDelayMs = 4_000;
   const labels = { changed: 'yes' };
   await otherServer.call('PATCH', `${servicesPath}/web`, { body: { metadata: { labels } }, headers: mergePatchHeaders });
-  const applyResponse = await stale.call('PATCH', `${servicesPath}/web`, {
+  const applyResponse = await staleServer.call('PATCH', `${servicesPath}/web`, {
     body: { apiVersion: 'v1', kind: 'Service', spec: { ports: [{ name: 'b', port: 81 }] } },
     headers: { 'content-type': 'application/apply-patch+yaml' },
     query: { fieldManager: 'applier' },

@@ -5,7 +5,7 @@ import { WriteTraceSampler, type RequestHead } from '../../src/request/change-tr
 import { admin } from '../harness.js';
 
 const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
-const user = (name: string, ...groups: string[]) => ({ name, groups });
+const makeUser = (name: string, ...groups: string[]) => ({ name, groups });
 
 t.test('user writes are traced; reads, dry runs, Leases, Events and system components are not', async (t) => {
   const sampler = new WriteTraceSampler({ monotonicMs: () => 0 }, 1_000);
@@ -19,15 +19,15 @@ t.test('user writes are traced; reads, dry runs, Leases, Events and system compo
       ...overrides,
     });
   t.ok(isTraced({}));
-  t.ok(isTraced({ method: 'DELETE', user: user('jane', 'system:authenticated') }));
-  t.ok(isTraced({ user: user('system:serviceaccount:default:operator') }), 'an operator is a client');
-  t.ok(isTraced({ user: user('dashboard-0'), headers: { 'impersonate-user': 'jane' } }), 'via the dashboard');
+  t.ok(isTraced({ method: 'DELETE', user: makeUser('jane', 'system:authenticated') }));
+  t.ok(isTraced({ user: makeUser('system:serviceaccount:default:operator') }), 'an operator is a client');
+  t.ok(isTraced({ user: makeUser('dashboard-0'), headers: { 'impersonate-user': 'jane' } }), 'via the dashboard');
   t.notOk(isTraced({ method: 'GET' }));
   t.notOk(isTraced({ query: { dryRun: ['All'] } }));
   t.notOk(isTraced({ user: undefined }));
   for (const name of ['system:kube-scheduler', 'system:node:node-1', 'kubelab:chaos-0'])
-    t.notOk(isTraced({ user: user(name) }), name);
-  t.notOk(isTraced({ user: user('apiserver-1', 'kubelab:apiservers') }));
+    t.notOk(isTraced({ user: makeUser(name) }), name);
+  t.notOk(isTraced({ user: makeUser('apiserver-1', 'kubelab:apiservers') }));
   t.notOk(isTraced({ path: '/apis/coordination.k8s.io/v1/namespaces/default/leases/mine' }));
   t.notOk(isTraced({ method: 'POST', path: '/api/v1/namespaces/default/events' }));
   t.ok(isTraced({ path: '/api/v1/namespaces/default/configmaps/events' }));

@@ -8,7 +8,7 @@ import { StoredObject } from '../../src/storage/stored-object.js';
 const mebibyteValue = new Uint8Array(2 ** 20);
 
 /** Returns a window with one event of 1 MiB for each revision from 1 to `count`. */
-function windowOf(count: number): EventWindow {
+function makeWindow(count: number): EventWindow {
   const window = new EventWindow();
   for (let revision = 1; revision <= count; revision += 1) {
     const revisions = { createRevision: revision, modRevision: revision, version: 1 };
@@ -20,7 +20,7 @@ function windowOf(count: number): EventWindow {
 }
 
 t.test('windows that fit into the common budget keep their events', async (t) => {
-  const windows = [16, 16].map(windowOf);
+  const windows = [16, 16].map(makeWindow);
   EventWindow.fitIntoBudget(windows);
   t.strictSame(
     windows.map(({ startRevision }) => startRevision),
@@ -29,8 +29,8 @@ t.test('windows that fit into the common budget keep their events', async (t) =>
 });
 
 t.test('many busy kinds share the budget, and a quiet kind keeps its events', async (t) => {
-  const quietWindow = windowOf(1);
-  const busyWindows = Array.from({ length: 8 }, () => windowOf(12));
+  const quietWindow = makeWindow(1);
+  const busyWindows = Array.from({ length: 8 }, () => makeWindow(12));
   EventWindow.fitIntoBudget([quietWindow, ...busyWindows]);
   t.equal(quietWindow.events.length, 1);
   t.equal(busyWindows.flatMap(({ events }) => events).length, 31);

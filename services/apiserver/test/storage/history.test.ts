@@ -8,16 +8,16 @@ import { admin, eventually, startReadyServer } from '../harness.js';
 import { openMemoryStore } from '../test-store.js';
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
-const secrets = '/api/v1/namespaces/default/secrets';
+const secretsPath = '/api/v1/namespaces/default/secrets';
 const mebibyte = 2 ** 20;
 
 t.test('compaction frees the cached events of large objects, but not of rarely written kinds', async (t) => {
   const server = await startReadyServer(undefined, undefined, undefined, { compactionIntervalMs: 200 });
   t.teardown(() => server.stop());
   const { call, world, apiserver } = server;
-  await call('GET', secrets); // Loads the cache, so that it keeps all events of this test.
+  await call('GET', secretsPath); // Loads the cache, so that it keeps all events of this test.
   const startRevision = String((await call('GET', configMapsPath)).at('metadata.resourceVersion'));
-  await call('POST', secrets, { body: { metadata: { name: 'quiet' } } });
+  await call('POST', secretsPath, { body: { metadata: { name: 'quiet' } } });
   const body = { metadata: { name: 'large' }, data: { text: 'x'.repeat(mebibyte / 2) } };
   for (let round = 0; round < 3; round += 1) {
     t.equal((await call('POST', configMapsPath, { body })).code, 201);
@@ -25,12 +25,12 @@ t.test('compaction frees the cached events of large objects, but not of rarely w
   }
   /** Returns the first message of a watch that starts at the beginning of the test. */
   const firstWatchEvent = async (path: string) => {
-    const stop = new AbortController();
+    const abortController = new AbortController();
     const query = { watch: 'true', resourceVersion: startRevision };
     const transport = createInProcessTransport(world, apiserver.handler, admin);
-    const stream = await transport.stream({ method: 'GET', path, query, signal: stop.signal });
+    const stream = await transport.stream({ method: 'GET', path, query, signal: abortController.signal });
     for await (const { bytes } of stream) {
-      stop.abort();
+      abortController.abort();
       return Buffer.from(bytes).toString();
     }
     return '';
@@ -39,8 +39,8 @@ t.test('compaction frees the cached events of large objects, but not of rarely w
   await eventually('old events are dropped', async () =>
     (await firstWatchEvent(configMapsPath)).includes('"code":410'),
   );
-  t.match(await firstWatchEvent(secrets), /"type":"ADDED".*"name":"quiet"/, 'a quiet kind keeps its events');
-  t.equal((await call('GET', secrets)).at('items.0.metadata.name'), 'quiet');
+  t.match(await firstWatchEvent(secretsPath), /"type":"ADDED".*"name":"quiet"/, 'a quiet kind keeps its events');
+  t.equal((await call('GET', secretsPath)).at('items.0.metadata.name'), 'quiet');
 });
 
 t.test('history is compacted each interval, and earlier after many writes', async (t) => {

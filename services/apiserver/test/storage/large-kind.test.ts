@@ -7,7 +7,7 @@ import { type RangeRequest, StoreError } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import t from 'tap';
-import { commonNameAttribute, organizationAttribute, createCsr, tlv } from '../auth/certificate-requests.js';
+import { commonNameAttribute, organizationAttribute, createCsr, encodeTlv } from '../auth/certificate-requests.js';
 import { startReadyServer } from '../harness.js';
 
 const configMapsPath = '/api/v1/namespaces/default/configmaps';
@@ -45,7 +45,7 @@ t.test('a wire client receives a list that exceeds the message size limit', asyn
     await server.call('POST', configMapsPath, { body: { metadata: { name: text[0] }, data: { text } } });
   const { pem, keyPem } = createCsr([
     [commonNameAttribute('ann')],
-    [organizationAttribute(tlv(0x0c, Buffer.from('system:masters')))],
+    [organizationAttribute(encodeTlv(0x0c, Buffer.from('system:masters')))],
   ]);
   const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };
   const validity = { nowMs: Date.now(), durationMs: 600_000, serialNumber: new Uint8Array(16).fill(9) };

@@ -3,7 +3,7 @@
 
 import { configMapKind } from '@kubelab/api';
 import t from 'tap';
-import { selection } from '../../src/endpoints/list.js';
+import { requestFilter } from '../../src/endpoints/list.js';
 import { PendingWrites } from '../../src/storage/own-writes.js';
 import { WrittenValue } from '../../src/storage/stored-json.js';
 import { StoredObject } from '../../src/storage/stored-object.js';
@@ -26,12 +26,12 @@ t.test('a cached local write equals the decoded object, even after it left the e
   ownWrites.add(key, new WrittenValue(kv.value.toString()));
   const json = ownWrites.take(key, kv);
   t.ok(json);
-  const stored = new StoredObject(configMapKind, kv, json);
-  stored.forgetEncoded();
-  stored.copy().metadata.name = 'changed';
-  t.strictSame(stored.object, new StoredObject(configMapKind, kv).object);
-  stored.copy().metadata.name = 'changed';
-  t.strictSame(JSON.parse(Buffer.from(stored.json).toString()), stored.object);
+  const storedObject = new StoredObject(configMapKind, kv, json);
+  storedObject.forgetEncoded();
+  storedObject.copy().metadata.name = 'changed';
+  t.strictSame(storedObject.object, new StoredObject(configMapKind, kv).object);
+  storedObject.copy().metadata.name = 'changed';
+  t.strictSame(JSON.parse(Buffer.from(storedObject.json).toString()), storedObject.object);
 });
 
 t.test("the cached value of a failed write is not used for another writer's event", async (t) => {
@@ -41,11 +41,11 @@ t.test("the cached value of a failed write is not used for another writer's even
 });
 
 t.test('namespace and name are selected by the key, without decoding the object', async (t) => {
-  const request = { query: {} } as Parameters<typeof selection>[3];
-  const { selects } = selection(configMapKind, 'a', 'b', request);
-  const selected = ['a/b', 'a/ab', 'a/ba', 'ab/b', 'b/b'].filter((path) => {
+  const request = { query: {} } as Parameters<typeof requestFilter>[3];
+  const { selects } = requestFilter(configMapKind, 'a', 'b', request);
+  const selectedPaths = ['a/b', 'a/ab', 'a/ba', 'ab/b', 'b/b'].filter((path) => {
     const kv = { ...keyValueOf(''), key: Buffer.from(`/registry/core/configmaps/${path}`) };
     return selects(new StoredObject(configMapKind, kv, Buffer.from('no JSON')));
   });
-  t.strictSame(selected, ['a/b']);
+  t.strictSame(selectedPaths, ['a/b']);
 });

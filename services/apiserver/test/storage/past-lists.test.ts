@@ -43,9 +43,9 @@ t.test('a list at a past revision has the objects of that time, without reading 
     const exactQuery = { resourceVersion: revision, resourceVersionMatch: 'Exact' };
     t.strictSame(summarizeItems(await server.call('GET', configMapsPath, { query: exactQuery })), items, `at ${revision}`);
     const firstPage = await server.call('GET', configMapsPath, { query: { ...exactQuery, limit: '1' } });
-    const token = firstPage.at('metadata.continue');
+    const continueToken = firstPage.at('metadata.continue');
     const remainingPage =
-      token === undefined ? [] : await server.call('GET', configMapsPath, { query: { continue: `${token}` } });
+      continueToken === undefined ? [] : await server.call('GET', configMapsPath, { query: { continue: `${continueToken}` } });
     t.strictSame(
       [...summarizeItems(firstPage), ...(Array.isArray(remainingPage) ? remainingPage : summarizeItems(remainingPage))],
       items,

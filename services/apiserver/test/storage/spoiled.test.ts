@@ -22,9 +22,9 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
   const { call } = server;
   for (const name of ['one', 'two']) await call('POST', configMapsPath, { body: { metadata: { name } } });
   await putRawValue(store, keyOf('two'), 'spoiled');
-  const warning = async () => (await call('GET', configMapsPath)).headers.warning ?? '';
-  await eventually('the warning appears', async () => (await warning()).includes('default/two'));
-  t.match(await warning(), `299 - "left out, since the store holds no object there: ${keyOf('before')}, `);
+  const fetchListWarning = async () => (await call('GET', configMapsPath)).headers.warning ?? '';
+  await eventually('the warning appears', async () => (await fetchListWarning()).includes('default/two'));
+  t.match(await fetchListWarning(), `299 - "left out, since the store holds no object there: ${keyOf('before')}, `);
   const listNames = async () => {
     const items = (await call('GET', configMapsPath)).at('items');
     return Array.isArray(items) ? items.map((item) => pick(item, 'metadata.name')) : [];
@@ -43,7 +43,7 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
     '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"two","namespace":"default"}}',
   );
   await eventually('mended', async () => (await listNames()).join() === 'one,two');
-  t.notMatch(await warning(), 'default/two');
+  t.notMatch(await fetchListWarning(), 'default/two');
 });
 
 t.test('a store that a newer version has written is not opened', async (t) => {

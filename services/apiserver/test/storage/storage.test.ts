@@ -25,7 +25,7 @@ const toBytes = (text: string) => new TextEncoder().encode(text);
 /** Counts requests. Tests can delay its responses to range requests. */
 class CountingStore extends FaultyStore {
   rangeKeys: string[] = [];
-  watches = 0;
+  watchCount = 0;
   /** Responses to range requests wait for this promise. */
   rangeGate: Promise<void> = Promise.resolve();
   /**
@@ -52,7 +52,7 @@ class CountingStore extends FaultyStore {
   }
 
   override watch(request: WatchRequest): StoreWatch {
-    this.watches += 1;
+    this.watchCount += 1;
     return super.watch(request);
   }
 
@@ -101,14 +101,14 @@ t.test('unused kinds are preloaded, so that a first watch can start at an earlie
 
 t.test('all kinds share one watch of the store, and are loaded when they are first used', async (t) => {
   const { storage, store } = await startStorage(t);
-  t.equal(store.watches, 1);
+  t.equal(store.watchCount, 1);
   t.notOk(store.rangeKeys.some((key) => key.includes('configmaps')));
   await store.put('ConfigMap', 'a');
   const cache = await storage.consistentCache(configMapKind);
   t.equal(cache.all().length, 1);
   await storage.consistentCache(configMapKind);
   t.equal(store.rangeKeys.filter((key) => key.includes('configmaps')).length, 1);
-  t.equal(store.watches, 1);
+  t.equal(store.watchCount, 1);
   storage.cache(secretKind).get('/registry/core/secrets/default/x');
   await eventually('a read starts loading the cache', () => storage.cache(secretKind).loaded);
 });
@@ -159,8 +159,8 @@ t.test('a write outside of the watched range does not delay a list', async (t) =
 });
 
 t.test('objects stay sorted by their keys after additions and deletions', async (t) => {
-  const sorted = new SortedObjects();
-  const stored = (name: string, revision: number) =>
+  const sortedObjects = new SortedObjects();
+  const makeStoredObject = (name: string, revision: number) =>
     new StoredObject(configMapKind, {
       key: toBytes(`/p/${name}`),
       value: toBytes(JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } })),
@@ -175,14 +175,14 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
     seed = (seed * 1_103_515_245 + 12_345) % 2 ** 31;
     const name = `n${seed % 97}`;
     if (seed % 3 === 0) {
-      t.equal(sorted.delete(`/p/${name}`), expectedRevisions.delete(name));
+      t.equal(sortedObjects.delete(`/p/${name}`), expectedRevisions.delete(name));
     } else {
-      sorted.set(stored(name, index));
+      sortedObjects.set(makeStoredObject(name, index));
       expectedRevisions.set(name, index);
     }
   }
   const names = [...expectedRevisions.keys()].sort();
-  const slicedObjects = sorted.slice('/p/');
+  const slicedObjects = sortedObjects.slice('/p/');
   t.strictSame(
     slicedObjects.map(({ key }) => key),
     names.map((name) => `/p/${name}`),
@@ -191,12 +191,12 @@ t.test('objects stay sorted by their keys after additions and deletions', async 
     slicedObjects.map(({ revision }) => revision),
     names.map((name) => expectedRevisions.get(name)),
   );
-  const whole = sorted.all();
-  t.strictSame(whole, slicedObjects);
-  t.equal(sorted.all(), whole, 'all() returns the same array until an object changes');
+  const allObjects = sortedObjects.all();
+  t.strictSame(allObjects, slicedObjects);
+  t.equal(sortedObjects.all(), allObjects, 'all() returns the same array until an object changes');
   const middleName = names[Math.floor(names.length / 2)] ?? '';
-  t.equal(sorted.slice('/p/', `/p/${middleName}`)[0]?.key, `/p/${names[names.indexOf(middleName) + 1]}`);
-  t.strictSame(sorted.slice('/q/'), []);
+  t.equal(sortedObjects.slice('/p/', `/p/${middleName}`)[0]?.key, `/p/${names[names.indexOf(middleName) + 1]}`);
+  t.strictSame(sortedObjects.slice('/q/'), []);
 });
 
 t.test('a write whose response is lost is applied exactly once, even with concurrent writers', async (t) => {

@@ -54,7 +54,7 @@ t.test('flags of the store', async (t) => {
   });
 
   t.test('invalid values are refused', async (t) => {
-    const wrong: [Partial<StoreFlags>, RegExp][] = [
+    const invalidCases: [Partial<StoreFlags>, RegExp][] = [
       [{ store: 'mysql' }, /--store is kubelab or etcd, not 'mysql'/],
       [{ servers: [] }, /names no server/],
       [{ servers: ['a'] }, /must be HOST:PORT or https:\/\/HOST:PORT, not 'a'/],
@@ -64,7 +64,7 @@ t.test('flags of the store', async (t) => {
       [{ store: 'etcd', servers: ['http://a:1', 'https://a:1'] }, /all http/],
       [{ certFile: 'x' }, /go together/],
     ];
-    for (const [flags, message] of wrong) await t.rejects(readConfig(flags), { name: 'FlagError', message });
+    for (const [flags, message] of invalidCases) await t.rejects(readConfig(flags), { name: 'FlagError', message });
     await t.rejects(readConfig({ caFile: '/absent' }), { code: 'notFound' });
   });
 });

@@ -48,7 +48,7 @@ class RequestGenerator {
   }
 
   /** Returns true with a probability of 1 in `outOf`. */
-  yes(outOf: number): boolean {
+  oneIn(outOf: number): boolean {
     return this.#random.int(outOf) === 0;
   }
 
@@ -57,12 +57,12 @@ class RequestGenerator {
   }
 
   key(): Uint8Array {
-    return this.yes(60) ? toBytes('') : toBytes(`${this.#prefix}${this.pick(keys)}`);
+    return this.oneIn(60) ? toBytes('') : toBytes(`${this.#prefix}${this.pick(keys)}`);
   }
 
   range() {
     const key = this.key();
-    if (this.yes(2)) return { key };
+    if (this.oneIn(2)) return { key };
     return { key, rangeEnd: this.pick([prefixEnd(key), this.key(), prefixEnd(toBytes(this.#prefix))]) };
   }
 
@@ -75,15 +75,15 @@ class RequestGenerator {
     return {
       ...this.range(),
       limit: this.pick([0, 0, 1, 2]),
-      revision: this.yes(4) ? this.nearbyRevision() : 0,
-      keysOnly: this.yes(4),
-      countOnly: this.yes(5),
+      revision: this.oneIn(4) ? this.nearbyRevision() : 0,
+      keysOnly: this.oneIn(4),
+      countOnly: this.oneIn(5),
       sortTarget: this.pick(['key', 'key', 'version', 'createRevision', 'modRevision', 'value']),
       sortOrder: this.pick(['none', 'none', 'ascend', 'descend']),
-      minModRevision: this.yes(5) ? this.nearbyRevision() : 0,
-      maxModRevision: this.yes(5) ? this.nearbyRevision() : 0,
-      minCreateRevision: this.yes(8) ? this.nearbyRevision() : 0,
-      maxCreateRevision: this.yes(8) ? this.nearbyRevision() : 0,
+      minModRevision: this.oneIn(5) ? this.nearbyRevision() : 0,
+      maxModRevision: this.oneIn(5) ? this.nearbyRevision() : 0,
+      minCreateRevision: this.oneIn(8) ? this.nearbyRevision() : 0,
+      maxCreateRevision: this.oneIn(8) ? this.nearbyRevision() : 0,
     };
   }
 
@@ -91,15 +91,15 @@ class RequestGenerator {
     const type = this.pick(['put', 'put', 'put', 'deleteRange', 'range', depth < 2 ? 'txn' : 'put'] as const);
     if (type === 'range') return { type, ...this.rangeRequest() };
     if (type === 'txn') return { type, ...this.txn(depth + 1) };
-    if (type === 'deleteRange') return { type, ...this.range(), prevKv: this.yes(2) };
-    const ignoreValue = this.yes(10);
-    const ignoreLease = this.yes(10);
+    if (type === 'deleteRange') return { type, ...this.range(), prevKv: this.oneIn(2) };
+    const ignoreValue = this.oneIn(10);
+    const ignoreLease = this.oneIn(10);
     return {
       type,
       key: this.key(),
-      value: ignoreValue && !this.yes(10) ? new Uint8Array() : toBytes(this.pick(['1', '2', '33', ''])),
-      lease: ignoreLease && !this.yes(10) ? 0n : this.pick([0n, 0n, 0n, leaseId]),
-      prevKv: this.yes(2),
+      value: ignoreValue && !this.oneIn(10) ? new Uint8Array() : toBytes(this.pick(['1', '2', '33', ''])),
+      lease: ignoreLease && !this.oneIn(10) ? 0n : this.pick([0n, 0n, 0n, leaseId]),
+      prevKv: this.oneIn(2),
       ignoreValue,
       ignoreLease,
     };
@@ -151,15 +151,15 @@ function canonicalize(value: unknown): unknown {
   return Object.fromEntries(fields.map(([name, field]) => [name, canonicalize(field)]));
 }
 
-/** Returns all events of a watch up to the revision `through`, sorted by revision and key. */
-async function collectEvents(store: Store, request: WatchRequest, through: number): Promise<string> {
+/** Returns all events of a watch up to the revision `lastRevision`, sorted by revision and key. */
+async function collectEvents(store: Store, request: WatchRequest, lastRevision: number): Promise<string> {
   const watch = store.watch(request);
   const receivedEvents: WatchResponse['events'][number][] = [];
   const progressTimer = setInterval(() => watch.requestProgress(), 20);
   try {
     for await (const { header, events } of watch) {
       receivedEvents.push(...events);
-      if (header.revision >= through) break;
+      if (header.revision >= lastRevision) break;
     }
   } finally {
     clearInterval(progressTimer);
@@ -188,7 +188,7 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
       Promise.all([formatResult(operation(memoryStore)), formatResult(operation(etcdStore))]);
     for (let step = 0; step < stepsPerSeed; step += 1) {
       generator.revision = (await memoryStore.status()).header.revision;
-      const request = generator.yes(4) ? generator.rangeRequest() : generator.txn();
+      const request = generator.oneIn(4) ? generator.rangeRequest() : generator.txn();
       const [memoryResult, etcdResult] = await runOnBoth((store) =>
         'compare' in request ? store.txn(request) : store.range(request),
       );
@@ -205,10 +205,10 @@ t.test('the solo store gives the same responses as etcd', async (t) => {
         if (filters[0] !== 'noPut') continue;
         await store.txn({ compare: [], success: [{ type: 'deleteRange', key }], failure: [] });
       }
-      const through = (await memoryStore.status()).header.revision;
+      const lastRevision = (await memoryStore.status()).header.revision;
       const range = { key: toBytes(prefix), rangeEnd: prefixEnd(toBytes(prefix)) };
       const request = { ...range, startRevision: initialRevision + 1, prevKv: true, filters };
-      const [memoryResult, etcdResult] = await runOnBoth((store) => collectEvents(store, request, through));
+      const [memoryResult, etcdResult] = await runOnBoth((store) => collectEvents(store, request, lastRevision));
       t.equal(memoryResult, etcdResult, `seed ${seed}: events ${filters}`);
     }
     const through = (await memoryStore.status()).header.revision;

@@ -4,7 +4,7 @@
 import t from 'tap';
 import { startReadyServer } from '../harness.js';
 
-const v1 = '/api/v1/namespaces/default';
+const namespacePath = '/api/v1/namespaces/default';
 const deploymentsPath = '/apis/apps/v1/namespaces/default/deployments';
 const mergePatchHeaders = { 'content-type': 'application/merge-patch+json' };
 const container = { name: 'c', image: 'i:1' };
@@ -23,7 +23,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   t.test('requests and host ports are defaulted in pods, but not in pod templates', async (t) => {
     const limitedContainer = { ...container, ports: [{ containerPort: 80 }], resources: { limits: { cpu: '1' } } };
     const spec = { hostNetwork: true, containers: [limitedContainer] };
-    const pod = await create(`${v1}/pods`, { metadata: { name: 'limited' }, spec });
+    const pod = await create(`${namespacePath}/pods`, { metadata: { name: 'limited' }, spec });
     t.match(pod.at('spec.containers'), [
       { resources: { requests: { cpu: '1' } }, ports: [{ hostPort: 80 }] },
     ]);
@@ -39,22 +39,22 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
   });
 
   t.test('an empty list does not change an immutable field', async (t) => {
-    const selector = await patch(`${deploymentsPath}/web`, { spec: { selector: { matchExpressions: [] } } });
-    t.strictSame([selector.code, selector.at('metadata.generation')], [200, 1]);
-    t.equal((await patch(`${v1}/pods/limited`, { spec: { hostAliases: [], nodeSelector: {} } })).code, 200);
+    const patchResponse = await patch(`${deploymentsPath}/web`, { spec: { selector: { matchExpressions: [] } } });
+    t.strictSame([patchResponse.code, patchResponse.at('metadata.generation')], [200, 1]);
+    t.equal((await patch(`${namespacePath}/pods/limited`, { spec: { hostAliases: [], nodeSelector: {} } })).code, 200);
   });
 
   t.test("a pod's generation counts changes of its spec, but not its binding", async (t) => {
-    const zero = { ...container, resources: { requests: { cpu: '0' } } };
-    const spec = { containers: [zero], terminationGracePeriodSeconds: -5 };
-    const createResponse = await create(`${v1}/pods`, { metadata: { name: 'counted' }, spec });
+    const zeroCpuContainer = { ...container, resources: { requests: { cpu: '0' } } };
+    const spec = { containers: [zeroCpuContainer], terminationGracePeriodSeconds: -5 };
+    const createResponse = await create(`${namespacePath}/pods`, { metadata: { name: 'counted' }, spec });
     t.match(createResponse.json, {
       metadata: { generation: 1 },
       spec: { terminationGracePeriodSeconds: 1 },
       status: { qosClass: 'BestEffort' },
     });
-    await create(`${v1}/pods/counted/binding`, { metadata: { name: 'counted' }, target: { name: 'n' } });
-    const changedPod = await patch(`${v1}/pods/counted`, { spec: { activeDeadlineSeconds: 5 } });
+    await create(`${namespacePath}/pods/counted/binding`, { metadata: { name: 'counted' }, target: { name: 'n' } });
+    const changedPod = await patch(`${namespacePath}/pods/counted`, { spec: { activeDeadlineSeconds: 5 } });
     t.equal(changedPod.at('metadata.generation'), 2);
   });
 
@@ -82,16 +82,16 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
     const node = await create('/api/v1/nodes', { metadata: { name: 'm' }, spec: { podCIDR: '10.1.0.0/24' } });
     t.strictSame(node.at('spec.podCIDRs'), ['10.1.0.0/24']);
     const spec = { ports: [{ port: 80 }], externalIPs: ['10.9.8.7'] };
-    const service = await create(`${v1}/services`, { metadata: { name: 's' }, spec });
+    const service = await create(`${namespacePath}/services`, { metadata: { name: 's' }, spec });
     t.equal(service.at('spec.externalTrafficPolicy'), 'Cluster');
   });
 
   t.test('a client that sends no fields owns none', async (t) => {
     t.equal(
-      (await create(`${v1}/configmaps`, { metadata: { name: 'c' } })).at('metadata.managedFields'),
+      (await create(`${namespacePath}/configmaps`, { metadata: { name: 'c' } })).at('metadata.managedFields'),
       undefined,
     );
-    const applyResponse = await server.call('PATCH', `${v1}/secrets/s`, {
+    const applyResponse = await server.call('PATCH', `${namespacePath}/secrets/s`, {
       body: { apiVersion: 'v1', kind: 'Secret', metadata: { name: 's' } },
       query: { fieldManager: 'm' },
       headers: { 'content-type': 'application/apply-patch+yaml' },
@@ -113,7 +113,7 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
 
   t.test('a budget with an empty selector protects all pods', async (t) => {
     const status = { phase: 'Running', podIP: '10.0.0.1', conditions: [{ type: 'Ready', status: 'True' }] };
-    t.strictSame((await patch(`${v1}/pods/counted/status`, { status })).at('status.podIPs'), [
+    t.strictSame((await patch(`${namespacePath}/pods/counted/status`, { status })).at('status.podIPs'), [
       { ip: '10.0.0.1' },
     ]);
     const spec = { minAvailable: 1, selector: {} };
@@ -122,20 +122,20 @@ t.test('stored objects and responses agree with kube-apiserver 1.33', async (t) 
       spec,
     });
     const body = { metadata: { name: 'counted' } };
-    t.equal((await server.call('POST', `${v1}/pods/counted/eviction`, { body })).code, 429);
+    t.equal((await server.call('POST', `${namespacePath}/pods/counted/eviction`, { body })).code, 429);
   });
 
   t.test('a negative grace period is treated as one second', async (t) => {
-    const deleted = await server.call('DELETE', `${v1}/pods/counted`, { body: { gracePeriodSeconds: -1 } });
+    const deleted = await server.call('DELETE', `${namespacePath}/pods/counted`, { body: { gracePeriodSeconds: -1 } });
     t.equal(deleted.at('metadata.deletionGracePeriodSeconds'), 1);
   });
 
   t.test('a delete rejects conflicting options, and returns a deleted ResourceQuota', async (t) => {
-    await create(`${v1}/resourcequotas`, { metadata: { name: 'q' } });
+    await create(`${namespacePath}/resourcequotas`, { metadata: { name: 'q' } });
     const body = { propagationPolicy: 'Orphan', orphanDependents: true };
-    const conflictResponse = await server.call('DELETE', `${v1}/resourcequotas/q`, { body });
+    const conflictResponse = await server.call('DELETE', `${namespacePath}/resourcequotas/q`, { body });
     t.match(conflictResponse.json, { code: 422, details: { kind: 'DeleteOptions' } });
-    t.equal((await server.call('DELETE', `${v1}/resourcequotas/q`)).at('kind'), 'ResourceQuota');
+    t.equal((await server.call('DELETE', `${namespacePath}/resourcequotas/q`)).at('kind'), 'ResourceQuota');
   });
 });
 
@@ -156,13 +156,13 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
       template: { metadata: { labels }, spec: { containers: [{ ...container, ...overrides }] } },
     },
   });
-  const setEntry = (path: string, operation: string, fieldsV1: object) => {
+  const setManagedFields = (path: string, operation: string, fieldsV1: object) => {
     const entry = { manager: 'old', operation, apiVersion: 'apps/v1', fieldsType: 'FieldsV1', fieldsV1 };
     return patch(path, { metadata: { managedFields: [entry] } });
   };
 
   t.test('a create with a resourceVersion fails only when it reaches the storage', async (t) => {
-    const configMapsPath = `${v1}/configmaps`;
+    const configMapsPath = `${namespacePath}/configmaps`;
     const metadata = { name: 'versioned', resourceVersion: '5' };
     t.match(await post(configMapsPath, { metadata }, { dryRun: 'All' }), { code: 201, json: { metadata } });
     t.equal((await post(configMapsPath, { metadata, data: { '.': '' } })).code, 422);
@@ -190,7 +190,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     t.notMatch((await post(deploymentsPath, body)).text, /f:args|f:env/);
     const spec = { 'f:containers': { 'k:{"name":"c"}': { 'f:args': {}, 'f:env': { '.': {} } } } };
     t.match(
-      (await setEntry(path, 'Update', { 'f:spec': { 'f:template': { 'f:spec': spec } } })).text,
+      (await setManagedFields(path, 'Update', { 'f:spec': { 'f:template': { 'f:spec': spec } } })).text,
       'f:args',
     );
     t.equal((await apply(path, 'first', body)).at('metadata.generation'), 1);
@@ -208,7 +208,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const controlledDeployment = deploymentOwnedBy({ ...owner, controller: true });
     const ownerFields = (item: object) => ({ 'f:ownerReferences': { 'k:{"uid":"u"}': item } });
     await post(deploymentsPath, { ...makeDeployment('owned'), ...controlledDeployment });
-    await setEntry(path, 'Apply', { 'f:metadata': ownerFields({ '.': {}, 'f:name': {}, 'f:uid': {} }) });
+    await setManagedFields(path, 'Apply', { 'f:metadata': ownerFields({ '.': {}, 'f:name': {}, 'f:uid': {} }) });
     const applyResponse = await apply(path, 'old', deploymentOwnedBy(owner));
     t.strictSame(applyResponse.at('metadata.ownerReferences'), [owner]);
     t.strictSame(applyResponse.at('metadata.managedFields.0.fieldsV1'), { 'f:metadata': ownerFields({}) });
@@ -226,7 +226,7 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
   t.test('a name is generated after mutating admission', async (t) => {
     const metadata = { generateName: 'g-' };
     const spec = { containers: [container], serviceAccountName: 'missing' };
-    t.match((await post(`${v1}/pods`, { metadata, spec })).at('message'), 'pods "g-" is forbidden');
+    t.match((await post(`${namespacePath}/pods`, { metadata, spec })).at('message'), 'pods "g-" is forbidden');
     const createResponse = await post('/api/v1/namespaces', { metadata });
     t.strictSame(createResponse.at('metadata.labels'), {
       'kubernetes.io/metadata.name': createResponse.at('metadata.name'),
@@ -237,18 +237,18 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const specWithLimits = (memory: string, cpu: string) => ({
       containers: [{ ...container, resources: { limits: { memory, cpu } } }],
     });
-    await post(`${v1}/pods`, { metadata: { name: 'sized' }, spec: specWithLimits('2Gi', '1') });
-    const resized = await patch(`${v1}/pods/sized/resize`, { spec: specWithLimits('1Gi', '0.0001') });
+    await post(`${namespacePath}/pods`, { metadata: { name: 'sized' }, spec: specWithLimits('2Gi', '1') });
+    const resized = await patch(`${namespacePath}/pods/sized/resize`, { spec: specWithLimits('1Gi', '0.0001') });
     t.strictSame(resized.at('spec.containers.0.resources.limits'), { memory: '1Gi', cpu: '1m' });
   });
 
   t.test('a quota counts the resources of the whole pod, which must cover its containers', async (t) => {
     const hard = { 'requests.cpu': '1' };
-    await post(`${v1}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard } });
-    await patch(`${v1}/resourcequotas/q/status`, { status: { hard, used: { 'requests.cpu': '0' } } });
-    await server.call('GET', `${v1}/resourcequotas`); // A list waits for the cache that admission reads.
+    await post(`${namespacePath}/resourcequotas`, { metadata: { name: 'q' }, spec: { hard } });
+    await patch(`${namespacePath}/resourcequotas/q/status`, { status: { hard, used: { 'requests.cpu': '0' } } });
+    await server.call('GET', `${namespacePath}/resourcequotas`); // A list waits for the cache that admission reads.
     const createPod = (resources: object, containerResources = {}) =>
-      post(`${v1}/pods`, {
+      post(`${namespacePath}/pods`, {
         metadata: { generateName: 'p-' },
         spec: { resources, containers: [{ ...container, resources: containerResources }] },
       });
@@ -269,9 +269,9 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
 
   t.test('an Event cannot be an owner, and time zones are case-sensitive', async (t) => {
     const ownerReferences = [{ apiVersion: 'v1', kind: 'Event', name: 'e', uid: 'u' }];
-    t.match((await post(`${v1}/secrets`, { metadata: { name: 'o', ownerReferences } })).text, 'disallowed');
-    const zones = { 'AMERICA/new_york': 422, 'US/pacific': 422, PST: 422, 'US/Pacific': 201, 'Etc/UTC': 201 };
-    for (const [timeZone, code] of Object.entries(zones)) {
+    t.match((await post(`${namespacePath}/secrets`, { metadata: { name: 'o', ownerReferences } })).text, 'disallowed');
+    const codesByZone = { 'AMERICA/new_york': 422, 'US/pacific': 422, PST: 422, 'US/Pacific': 201, 'Etc/UTC': 201 };
+    for (const [timeZone, code] of Object.entries(codesByZone)) {
       const spec = { schedule: '@daily', timeZone, jobTemplate: { spec: { template } } };
       t.equal(
         (await post(`${batchPath}/cronjobs`, { metadata: { generateName: 'z' }, spec })).code,
@@ -314,22 +314,22 @@ t.test('creations and applies agree with kube-apiserver 1.34', async (t) => {
     const name = 'constructor';
     const metadata = { name, labels: { 'pod-security.kubernetes.io/enforce': name } };
     t.equal((await post('/api/v1/namespaces', { metadata })).code, 422);
-    t.equal((await post(`${v1}/secrets`, { metadata, type: name })).code, 201);
+    t.equal((await post(`${namespacePath}/secrets`, { metadata, type: name })).code, 201);
     t.strictSame(
-      (await server.call('GET', `${v1}/secrets`, { query: { labelSelector: name } })).at('items'),
+      (await server.call('GET', `${namespacePath}/secrets`, { query: { labelSelector: name } })).at('items'),
       [],
     );
   });
 
   t.test('Pod Security warns at the enforced level, unless the `warn` label sets another', async (t) => {
     const prefix = 'pod-security.kubernetes.io';
-    const warningIn = async (name: string, overrides = {}) => {
+    const deployAndGetWarning = async (name: string, overrides = {}) => {
       const levels = { [`${prefix}/enforce`]: 'restricted', [`${prefix}/enforce-version`]: 'v1.25', ...overrides };
       await post('/api/v1/namespaces', { metadata: { name, labels: levels } });
       return (await post(`/apis/apps/v1/namespaces/${name}/deployments`, makeDeployment('d'))).headers.warning;
     };
-    t.match(await warningIn('strict'), /would violate PodSecurity .*restricted:v1.25/);
-    t.equal(await warningIn('quiet', { [`${prefix}/warn`]: 'baseline' }), undefined);
+    t.match(await deployAndGetWarning('strict'), /would violate PodSecurity .*restricted:v1.25/);
+    t.equal(await deployAndGetWarning('quiet', { [`${prefix}/warn`]: 'baseline' }), undefined);
   });
 });
 
@@ -348,7 +348,7 @@ t.test('an apply or update that creates an object needs the create permission', 
   await server.call('POST', `${rbacPath}/rolebindings`, { body: binding });
   // This list returns only after the caches are up to date.
   await server.call('GET', `${rbacPath}/rolebindings`);
-  const path = `${v1}/limitranges/a`;
+  const path = `${namespacePath}/limitranges/a`;
   const request = {
     user: { name: 'ada', groups: [] },
     body: { apiVersion: 'v1', kind: 'LimitRange', metadata },

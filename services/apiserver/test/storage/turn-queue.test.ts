@@ -9,14 +9,14 @@ t.test('long tasks run one step at a time, the oldest first', async (t) => {
   const { timers } = simulation.world('a');
   const queue = new TurnQueue({ timers });
   const completedSteps: string[] = [];
-  const work = async (name: string) => {
-    const turn = queue.registerTask();
+  const runTask = async (name: string) => {
+    const waitForTurn = queue.registerTask();
     for (let step = 1; step <= 3; step += 1) {
-      await turn();
+      await waitForTurn();
       completedSteps.push(`${name}${step}`);
     }
   };
-  const tasksDone = Promise.all([work('a'), work('b')]);
+  const tasksDone = Promise.all([runTask('a'), runTask('b')]);
   await simulation.run({ untilMs: 1_000 });
   await tasksDone;
   t.strictSame(completedSteps, ['a1', 'b1', 'a2', 'b2', 'a3', 'b3'].sort());

@@ -33,18 +33,18 @@ const storedPods = Array.from({ length: podCount }, (_, index) => ({
  */
 function createCountingClock() {
   let nowMs = 0;
-  let turns = 0;
+  let turnCount = 0;
   let longestTurnMs = 0;
   let turnStartMs = 0;
   return {
-    turns: () => turns,
+    turnCount: () => turnCount,
     longestTurnMs: () => longestTurnMs,
     monotonicMs: () => {
       nowMs += 1;
       return nowMs;
     },
-    turn: async () => {
-      turns += 1;
+    yieldToEventLoop: async () => {
+      turnCount += 1;
       longestTurnMs = Math.max(longestTurnMs, nowMs - turnStartMs);
       turnStartMs = nowMs;
     },
@@ -55,7 +55,7 @@ t.test('a long range is decoded in several event loop turns', async (t) => {
   const clock = createCountingClock();
   const { objects } = await decodeAll(podKind, storedPods, new TimeSlice(clock));
   t.equal(objects.length, podCount);
-  t.ok(clock.turns() >= podCount / 10, `${clock.turns()} turns`);
+  t.ok(clock.turnCount() >= podCount / 10, `${clock.turnCount()} turns`);
   t.ok(clock.longestTurnMs() <= 10, `${clock.longestTurnMs()} pieces in one turn`);
 });
 
@@ -87,14 +87,14 @@ t.test('a long list of any format is sent in pieces of limited size', async (t) 
       continue;
     }
     let largestChunkBytes = 0;
-    const watched = (async function* () {
+    const measuredBody = (async function* () {
       for await (const chunk of body) {
         largestChunkBytes = Math.max(largestChunkBytes, chunk.bytes.byteLength);
         yield chunk;
       }
     })();
-    const fullBody = await collectBody(watched);
-    t.ok(clock.turns() >= podCount / 10, `${accept}: ${clock.turns()} turns`);
+    const fullBody = await collectBody(measuredBody);
+    t.ok(clock.turnCount() >= podCount / 10, `${accept}: ${clock.turnCount()} turns`);
     t.ok(clock.longestTurnMs() <= 10, `${accept}: ${clock.longestTurnMs()} pieces in one turn`);
     t.ok(largestChunkBytes <= 160 * 1024, `${accept}: ${largestChunkBytes} bytes at once`);
     t.ok(fullBody.byteLength > podCount * 100);

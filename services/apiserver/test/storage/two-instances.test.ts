@@ -29,7 +29,7 @@ t.test('two apiservers that share a store', async (t) => {
           body: { metadata: { name, labels: { at: `${index}` } } },
         });
         t.equal(createResponse.code, 201);
-        const [getResponse, fullList, selected, firstPage] = await Promise.all([
+        const [getResponse, fullList, filteredList, firstPage] = await Promise.all([
           otherServerFor(index).call('GET', `${configMapsPath}/${name}`),
           otherServerFor(index).call('GET', configMapsPath),
           otherServerFor(index).call('GET', configMapsPath, { query: { labelSelector: `at=${index}` } }),
@@ -37,7 +37,7 @@ t.test('two apiservers that share a store', async (t) => {
         ]);
         t.equal(getResponse.code, 200);
         t.ok(itemsOf(fullList).some((item) => pick(item, 'metadata.name') === name));
-        t.equal(itemsOf(selected).length, 1);
+        t.equal(itemsOf(filteredList).length, 1);
         t.ok(Number(firstPage.at('metadata.resourceVersion')) >= Number(createResponse.at('metadata.resourceVersion')));
         await serverFor(index).call('DELETE', `${configMapsPath}/${name}`);
         t.equal((await otherServerFor(index).call('GET', `${configMapsPath}/${name}`)).code, 404);

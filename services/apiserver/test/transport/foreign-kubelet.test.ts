@@ -65,16 +65,16 @@ t.test('proxied requests and metrics are fetched with the certificate of the api
 
 t.test('kubelet errors are reported with their cause, and redirects are not followed', async (t) => {
   let kubeletStatusCode = 403;
-  const urls: unknown[] = [];
+  const requestedUrls: unknown[] = [];
   await registerNode(t, 'strict', ({ url }, response) => {
-    urls.push(url);
+    requestedUrls.push(url);
     response.writeHead(kubeletStatusCode, { location: '/elsewhere' }).end('no');
   });
   const getLogs = () => server.call('GET', `${podsPath}/strict/log`, { query: { tailLines: '3' } });
   t.match((await getLogs()).json, { code: 500, message: /status 403: no; 'kubelab join-command'/ });
   kubeletStatusCode = 302;
   t.match((await getLogs()).json, { code: 500, message: /status 302/ });
-  t.strictSame(urls, Array(2).fill('/containerLogs/default/strict/main?tailLines=3'));
+  t.strictSame(requestedUrls, Array(2).fill('/containerLogs/default/strict/main?tailLines=3'));
 });
 
 t.test("no request is sent if the node's address presents another component's certificate", async (t) => {
@@ -97,7 +97,7 @@ t.test('a kubelet that does not respond causes an error', async (t) => {
     links: createLinks(),
   };
   const kubeletLink = httpsLink({ context, tls, nodeName: 'frozen', address });
-  await t.rejects(kubeletLink.usage(50), { code: 'unavailable', message: /no answer within 0.05 s/ });
+  await t.rejects(kubeletLink.fetchUsage(50), { code: 'unavailable', message: /no answer within 0.05 s/ });
   const stream = kubeletLink.forwardPort({ namespace: 'default', pod: 'frozen', uid: '1' }, 80);
   kubeletLink.close();
   await t.rejects(stream[Symbol.asyncIterator]().next(), { code: 'unavailable' });

@@ -89,8 +89,8 @@ t.test('HTTP/2', async (t) => {
     t.strictSame([head.head[':status'], head.bytes.length], [200, 0]);
     t.equal((await sendRequest(client, { ':method': 'TRACE', ':path': '/version' })).head[':status'], 405);
     const { etag } = (await sendRequest(client, { ':path': '/openapi/v2' })).head;
-    const same = await sendRequest(client, { ':path': '/openapi/v2', 'if-none-match': String(etag) });
-    t.strictSame([same.head[':status'], same.bytes.length], [304, 0]);
+    const notModified = await sendRequest(client, { ':path': '/openapi/v2', 'if-none-match': String(etag) });
+    t.strictSame([notModified.head[':status'], notModified.bytes.length], [304, 0]);
     // Go's clients treat an empty response as failed if a reset (type 3) follows its headers (type 1).
     const tls = { ca: server.caPem, cert: admin?.certPem, key: admin?.keyPem, ALPNProtocols: ['h2'] };
     const socket = connectTls({ host: '127.0.0.1', port: Number(new URL(url).port), ...tls });
@@ -98,9 +98,9 @@ t.test('HTTP/2', async (t) => {
     const unknownPathRequest = { ':method': 'POST', ':path': '/nothing' };
     t.equal((await sendRequest(client, unknownPathRequest, 'x'.repeat(500_000))).head[':status'], 404);
     await createConfigMap('large', { text: 'x'.repeat(500_000) });
-    const zipped = await sendRequest(client, { ':path': `${configMapsPath}/large`, 'accept-encoding': 'gzip' });
-    t.equal(zipped.head['content-encoding'], 'gzip');
-    t.match(JSON.parse(gunzipSync(zipped.bytes).toString()), { metadata: { name: 'large' } });
+    const gzipResponse = await sendRequest(client, { ':path': `${configMapsPath}/large`, 'accept-encoding': 'gzip' });
+    t.equal(gzipResponse.head['content-encoding'], 'gzip');
+    t.match(JSON.parse(gunzipSync(gzipResponse.bytes).toString()), { metadata: { name: 'large' } });
   });
 
   t.test('the server accepts Expect: 100-continue, and requests with many headers', async (t) => {
@@ -121,9 +121,9 @@ t.test('HTTP/2', async (t) => {
         response.write('a part', () => response.destroy());
         return;
       }
-      const twice = (name: string, first: string, second: string) => [name, first, name, second];
-      const options = twice('x-content-type-options', 'nosniff', 'nosniff');
-      response.writeHead(200, [...options, ...twice('set-cookie', 'a=1', 'b=2')]).end();
+      const repeatHeader = (name: string, first: string, second: string) => [name, first, name, second];
+      const options = repeatHeader('x-content-type-options', 'nosniff', 'nosniff');
+      response.writeHead(200, [...options, ...repeatHeader('set-cookie', 'a=1', 'b=2')]).end();
     });
     backend.listen(0, '127.0.0.1');
     await once(backend, 'listening');
@@ -188,7 +188,7 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
   ]);
 
   const goaway = once(client, 'goaway');
-  const stopped = server.stop();
+  const serverStopped = server.stop();
   t.strictSame(
     (await goaway).slice(0, 2),
     [0, 3],
@@ -207,7 +207,7 @@ t.test('a stopping server completes in-flight requests, and closes its watches',
   t.strictSame([head[':status'], response.statusCode], [201, 201]);
   http2Create.resume();
   response.resume();
-  await stopped;
+  await serverStopped;
 });
 
 t.test('a stopping server closes watches and followed logs, but does not truncate downloads', async (t) => {
@@ -234,7 +234,7 @@ t.test('a client that sends its body too slowly gets 504', async (t) => {
   const simulation = createSimulation({ seed: 1 });
   const world = simulation.world('apiserver-0');
   const memory = new BodyMemory(100_000);
-  const share = memory.share();
+  const share = memory.newReservation();
   async function* trickle() {
     for (;;) {
       yield Buffer.alloc(20_000);
@@ -247,5 +247,5 @@ t.test('a client that sends its body too slowly gets 504', async (t) => {
   });
   await simulation.run({ untilMs: 300_000 });
   await rejectionCheck;
-  t.doesNotThrow(() => memory.share().take(99_000), 'a body that arrives after the timeout takes no memory');
+  t.doesNotThrow(() => memory.newReservation().add(99_000), 'a body that arrives after the timeout takes no memory');
 });

@@ -36,7 +36,7 @@ function sendRequest(
     const { keyPair, headers = {}, method = 'GET', body } = options;
     const { port } = server.apiserver.secureAddress;
     const tls = keyPair === undefined ? {} : { cert: keyPair.certPem, key: keyPair.keyPem };
-    const sent = request({
+    const clientRequest = request({
       host: '127.0.0.1',
       port,
       path,
@@ -46,8 +46,8 @@ function sendRequest(
       agent: false,
       ...tls,
     });
-    sent.on('error', reject);
-    sent.on('response', (response) => {
+    clientRequest.on('error', reject);
+    clientRequest.on('response', (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk));
       response.on('end', () =>
@@ -61,8 +61,8 @@ function sendRequest(
       );
     });
     // With a content length but no body, send only the headers, as if the body followed later.
-    if (headers['content-length'] === undefined || body !== undefined) sent.end(body);
-    else sent.flushHeaders();
+    if (headers['content-length'] === undefined || body !== undefined) clientRequest.end(body);
+    else clientRequest.flushHeaders();
   });
 }
 
@@ -83,19 +83,19 @@ t.test('HTTPS', async (t) => {
     'headers select the impersonated user: commas do not separate groups, names are UTF-8',
     async (t) => {
       if (keyPair === undefined) throw new Error('no certificate');
-      const utf8 = (name: string) => Buffer.from(name).toString('latin1');
+      const toUtf8Header = (name: string) => Buffer.from(name).toString('latin1');
       const path = '/api/v1/namespaces/default/pods';
       for (const [headers, code, expectedText] of [
         [{ 'impersonate-user': 'ann', 'impersonate-group': 'x,system:masters' }, 403, 'User \\"ann\\"'],
         [{ 'impersonate-user': 'ann', 'impersonate-group': ['x', 'system:masters'] }, 200, ''],
-        [{ 'impersonate-user': utf8('jürgen') }, 403, 'User \\"jürgen\\"'],
+        [{ 'impersonate-user': toUtf8Header('jürgen') }, 403, 'User \\"jürgen\\"'],
         [{ 'impersonate-user': 'jürgen' }, 403, 'User \\"jürgen\\"'],
-        [{ 'impersonate-user': utf8('ユーザー') }, 403, 'User \\"ユーザー\\"'],
+        [{ 'impersonate-user': toUtf8Header('ユーザー') }, 403, 'User \\"ユーザー\\"'],
       ] as const) {
-        const sent = Object.fromEntries(
+        const headerLists = Object.fromEntries(
           Object.entries(headers).map(([name, value]) => [name, [value].flat()]),
         );
-        const response = await sendRequest(server, path, { keyPair, headers: sent });
+        const response = await sendRequest(server, path, { keyPair, headers: headerLists });
         t.equal(response.code, code, JSON.stringify(headers));
         t.ok(response.text.includes(expectedText), response.text.slice(0, 300));
       }
@@ -108,7 +108,7 @@ t.test('HTTPS', async (t) => {
     const podsPath = '/api/v1/namespaces/default/pods';
     const reviewsPath = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
     const jsonType = 'application/json';
-    for (const [who, path, type, bytes, expected] of [
+    for (const [clientCertificate, path, type, bytes, expected] of [
       [reader, podsPath, jsonType, 2 ** 20, 403],
       [keyPair, podsPath, jsonType, 3 * 2 ** 20 + 1, 413],
       [keyPair, podsPath, 'application/yaml', 2 * 2 ** 20, 413],
@@ -118,7 +118,7 @@ t.test('HTTPS', async (t) => {
       const headers = { 'content-type': type, 'content-length': String(bytes) };
       // Without permission, the request is rejected before the client sends its body.
       const body = expected === 403 ? undefined : Buffer.alloc(bytes, 'a: b\n');
-      const response = await sendRequest(server, path, { keyPair: who, method: 'POST', headers, body });
+      const response = await sendRequest(server, path, { keyPair: clientCertificate, method: 'POST', headers, body });
       t.equal(response.code, expected, `${path} ${type} ${bytes}`);
     }
   });
@@ -128,12 +128,12 @@ t.test('HTTPS', async (t) => {
     const podsPath = '/api/v1/namespaces/default/pods';
     const bodyBytes = 3 * 2 ** 20;
     const incompleteBody = Buffer.alloc(bodyBytes - 1, ' ');
-    const startUpload = (who: KeyPair | undefined) =>
+    const startUpload = (clientCertificate: KeyPair | undefined) =>
       new Promise<() => void>((resolve) => {
         const { port } = server.apiserver.secureAddress;
-        const tls = who === undefined ? {} : { cert: who.certPem, key: who.keyPem };
+        const tls = clientCertificate === undefined ? {} : { cert: clientCertificate.certPem, key: clientCertificate.keyPem };
         const headers = { 'content-length': bodyBytes };
-        const sent = request({
+        const uploadRequest = request({
           host: '127.0.0.1',
           port,
           path: podsPath,
@@ -143,11 +143,11 @@ t.test('HTTPS', async (t) => {
           agent: false,
           ...tls,
         });
-        sent.on('error', () => {}); // The test aborts this request.
-        const abortUpload = () => sent.destroy();
+        uploadRequest.on('error', () => {}); // The test aborts this request.
+        const abortUpload = () => uploadRequest.destroy();
         // Without permission, the response comes before the body.
-        if (who === undefined) sent.on('response', () => resolve(abortUpload));
-        sent.write(incompleteBody, () => resolve(abortUpload));
+        if (clientCertificate === undefined) uploadRequest.on('response', () => resolve(abortUpload));
+        uploadRequest.write(incompleteBody, () => resolve(abortUpload));
       });
     const postBodyOfSize = (bytes: number) => {
       const headers = { 'content-type': 'application/json' };
@@ -183,17 +183,17 @@ t.test('HTTPS', async (t) => {
   t.test('long URLs are not kept in memory', async (t) => {
     setFlagsFromString('--expose-gc');
     const collectGarbage: () => void = runInNewContext('gc');
-    const used = () => {
+    const heapUsedAfterGc = () => {
       collectGarbage();
       return process.memoryUsage().heapUsed;
     };
-    const heapBefore = used();
+    const heapBefore = heapUsedAfterGc();
     const longText = 'x'.repeat(900_000);
     for (let count = 0; count < 30; count += 1) {
       t.equal((await sendRequest(server, `/version?${longText}`)).code, 200);
       t.equal((await sendRequest(server, `/apis/${longText}/v1/things`)).code, 403);
     }
-    const retainedMiB = (used() - heapBefore) / 2 ** 20;
+    const retainedMiB = (heapUsedAfterGc() - heapBefore) / 2 ** 20;
     t.ok(retainedMiB < 15, `${retainedMiB} MiB of 54`);
   });
 
@@ -239,8 +239,8 @@ t.test('HTTPS', async (t) => {
         body: { metadata: { name: 'big' }, data },
       });
       const path = '/api/v1/namespaces/default/configmaps/big';
-      const zipped = await sendRequest(server, path, { keyPair, headers: { 'accept-encoding': 'gzip' } });
-      t.equal(zipped.headers['content-encoding'], 'gzip');
+      const gzipResponse = await sendRequest(server, path, { keyPair, headers: { 'accept-encoding': 'gzip' } });
+      t.equal(gzipResponse.headers['content-encoding'], 'gzip');
       const plainResponse = await sendRequest(server, path, { keyPair });
       t.equal(pick(JSON.parse(plainResponse.text), 'data.big'), data.big);
     },
@@ -275,8 +275,8 @@ t.test('HTTPS', async (t) => {
   t.test('an invalid request gets status 400, and the server continues', async (t) => {
     if (keyPair === undefined) throw new Error('no certificate');
     const { port } = server.apiserver.secureAddress;
-    const upgrade = 'connection: upgrade\r\nupgrade: websocket\r\n';
-    for (const extraHeaders of ['', upgrade]) {
+    const upgradeHeaders = 'connection: upgrade\r\nupgrade: websocket\r\n';
+    for (const extraHeaders of ['', upgradeHeaders]) {
       const socket = connect({
         host: '127.0.0.1',
         port,
@@ -307,15 +307,15 @@ t.test('HTTPS', async (t) => {
     const path = '/api/v1/namespaces/kube-system/configmaps';
     for (const name of ['z1', 'z2', 'z3'])
       await server.call('POST', path, { body: { metadata: { name }, data: { big: name.repeat(40_000) } } });
-    const zipped = await sendRequest(server, path, { keyPair, headers: { 'accept-encoding': 'gzip' } });
-    t.match(zipped.headers, {
+    const gzipResponse = await sendRequest(server, path, { keyPair, headers: { 'accept-encoding': 'gzip' } });
+    t.match(gzipResponse.headers, {
       'content-encoding': 'gzip',
       vary: 'Accept-Encoding',
       'transfer-encoding': 'chunked',
     });
     const plainResponse = await sendRequest(server, path, { keyPair });
     t.equal(plainResponse.headers['content-encoding'], undefined);
-    t.equal(gunzipSync(Buffer.from(zipped.text, 'latin1')).toString(), plainResponse.text);
+    t.equal(gunzipSync(Buffer.from(gzipResponse.text, 'latin1')).toString(), plainResponse.text);
   });
 
   t.test('metrics count requests', async (t) => {

@@ -46,22 +46,22 @@ t.test('only link attributes are rewritten, regardless of chunk boundaries', asy
     .replace('"/map"', '"P/map"')
     .replace('"/form"', '"P/form"');
   const rewrite = (link: string) => rewriteProxiedLink(link, { ...linkContext, prefix: 'P' });
-  for (const size of [1, 2, 3, 7, 50, html.length]) {
+  for (const chunkSize of [1, 2, 3, 7, 50, html.length]) {
     const rewriter = new HtmlLinkRewriter(rewrite);
     let text = '';
-    for (let offset = 0; offset < html.length; offset += size) text += rewriter.push(html.slice(offset, offset + size));
-    t.equal(text + rewriter.end(), expected, `pieces of ${size}`);
+    for (let offset = 0; offset < html.length; offset += chunkSize) text += rewriter.push(html.slice(offset, offset + chunkSize));
+    t.equal(text + rewriter.end(), expected, `pieces of ${chunkSize}`);
   }
 });
 
 t.test('rewriting a page takes time in proportion to its length', async (t) => {
-  for (const unit of ['<a', '<a "', '<title></title>', '<!---->', '<a href=/b>']) {
+  for (const fragment of ['<a', '<a "', '<title></title>', '<!---->', '<a href=/b>']) {
     const rewriter = new HtmlLinkRewriter((link) => link);
-    const chunk = unit.repeat(64_000 / unit.length);
+    const chunk = fragment.repeat(64_000 / fragment.length);
     const cpuUsageBefore = process.cpuUsage();
     for (let count = 0; count < 8; count += 1) rewriter.push(chunk);
     const { user, system } = process.cpuUsage(cpuUsageBefore);
-    t.ok(user + system < 1_500_000, `${unit}: ${user + system} µs`);
+    t.ok(user + system < 1_500_000, `${fragment}: ${user + system} µs`);
   }
 });
 

@@ -37,8 +37,8 @@ async function startPodServer(): Promise<{ server: Server; port: number }> {
       response.end(JSON.stringify({ method, url, headers, hash: hash.digest('hex') }));
     });
   });
-  const sockets = new WebSocketServer({ server, path: '/socket', handleProtocols: () => 'echo' });
-  sockets.on('connection', (ws, { headers }) => {
+  const webSocketServer = new WebSocketServer({ server, path: '/socket', handleProtocols: () => 'echo' });
+  webSocketServer.on('connection', (ws, { headers }) => {
     ws.send(String(headers['sec-websocket-protocol']));
     ws.on('message', (data, binary) => ws.send(data, { binary }));
   });
@@ -64,7 +64,7 @@ function startFakeKubelet(server: TestServer): Promise<WireServer> {
       const relayResponse = async () => {
         for await (const payload of socket) {
           stream.send({ head: null, payload: new Uint8Array(payload) });
-          await stream.writable();
+          await stream.waitUntilWritable();
         }
         stream.end();
       };
@@ -135,16 +135,16 @@ t.test('proxy and log subresources', async (t) => {
     serviceCidr: '127.96.0.0/16',
     unroutedCidrs,
   });
-  const [served, podServer] = await Promise.all([startFakeKubelet(server), startPodServer()]);
+  const [kubelet, podServer] = await Promise.all([startFakeKubelet(server), startPodServer()]);
   t.teardown(async () => {
     podServer.server.closeAllConnections();
     podServer.server.close();
-    await served.close(0);
+    await kubelet.close(0);
     await server.stop();
   });
   const status = {
     addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
-    daemonEndpoints: { kubeletEndpoint: { Port: served.address.port } },
+    daemonEndpoints: { kubeletEndpoint: { Port: kubelet.address.port } },
   };
   await server.call('POST', '/api/v1/nodes', { body: { metadata: { name: 'node-1' }, status } });
   const containers = [{ name: 'main', image: 'busybox', ports: [{ name: 'web', containerPort: podServer.port }] }];
@@ -246,22 +246,22 @@ t.test('proxy and log subresources', async (t) => {
   t.test('the proxy of a Service reaches only pods of its own namespace', async (t) => {
     const service = { metadata: { name: 'proxy' }, spec: { ports: [{ port: 80, protocol: 'TCP' }] } };
     t.equal((await server.call('POST', '/api/v1/namespaces/default/services', { body: service })).code, 201);
-    const slices = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
-    const slice = (targetRef?: object) => ({
+    const slicesPath = '/apis/discovery.k8s.io/v1/namespaces/default/endpointslices';
+    const makeEndpointSlice = (targetRef?: object) => ({
       metadata: { name: 'proxy', labels: { 'kubernetes.io/service-name': 'proxy' } },
       addressType: 'IPv4',
       endpoints: [{ addresses: ['127.0.0.1'], ...(targetRef === undefined ? {} : { targetRef }) }],
       ports: [{ name: '', port: podServer.port, protocol: 'TCP' }],
     });
     const path = '/api/v1/namespaces/default/services/proxy/proxy';
-    await server.call('POST', slices, { body: slice() });
+    await server.call('POST', slicesPath, { body: makeEndpointSlice() });
     const invalidTargets = [undefined, { kind: 'Pod' }, { kind: 'Pod', name: '' }, { kind: 'Node', name: 'box' }];
     for (const targetRef of [...invalidTargets, { kind: 'Pod', name: 'box', namespace: 'other' }]) {
-      t.equal((await server.call('PUT', `${slices}/proxy`, { body: slice(targetRef) })).code, 200);
+      t.equal((await server.call('PUT', `${slicesPath}/proxy`, { body: makeEndpointSlice(targetRef) })).code, 200);
       const { code, text } = await sendRequest(`${path}/x`);
       t.match([code, text], [503, /no endpoints available for service/]);
     }
-    await server.call('PUT', `${slices}/proxy`, { body: slice({ kind: 'Pod', name: 'box' }) });
+    await server.call('PUT', `${slicesPath}/proxy`, { body: makeEndpointSlice({ kind: 'Pod', name: 'box' }) });
     const { code, text } = await sendRequest(`${path}/x`);
     t.equal(code, 200, text);
     t.equal(JSON.parse(text).url, '/x', 'a Service named "proxy" does not confuse the path');

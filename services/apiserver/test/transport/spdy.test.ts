@@ -31,26 +31,26 @@ class FakeSpdyClient {
   readonly #codec = new HeaderCodec();
   readonly #reader = new FrameReader();
   /** The bytes that the client sends to the server. */
-  readonly up = new Pipe<Uint8Array>();
+  readonly outgoingBytes = new Pipe<Uint8Array>();
   readonly receivedFrames: Frame[] = [];
   isClosed = false;
 
   readonly transport: ByteTransport = {
-    source: this.up,
+    source: this.outgoingBytes,
     write: async (data) => void this.receivedFrames.push(...this.#reader.push(data)),
     close: () => {
       this.isClosed = true;
-      this.up.end();
+      this.outgoingBytes.end();
     },
   };
 
   async openStream(stream: number, headers: Readonly<Record<string, string>>, fin = false): Promise<void> {
-    this.up.put(synStreamFrame(stream, await this.#codec.encode(new Map(Object.entries(headers))), fin));
+    this.outgoingBytes.put(synStreamFrame(stream, await this.#codec.encode(new Map(Object.entries(headers))), fin));
     await this.waitForFrame((frame) => frame.type === 'synReply' && frame.stream === stream);
   }
 
   sendFrames(...frames: readonly Uint8Array[]): void {
-    for (const frame of frames) this.up.put(frame);
+    for (const frame of frames) this.outgoingBytes.put(frame);
   }
 
   async waitForFrame(matches: (frame: Frame) => boolean): Promise<Frame> {
@@ -147,7 +147,7 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
     closeCount += 1;
   };
   incoming.put({ head: { channel: channels.stdout }, payload: toBytes('early ') });
-  const served = relayCommandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
+  const serverDone = relayCommandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
   await client.openStream(1, { streamtype: 'error' }, true);
   await client.openStream(3, { streamtype: 'stdin' });
   t.equal(client.receivedText(5), '', 'nothing is sent before every stream is open');
@@ -165,7 +165,7 @@ t.test('exec: each channel is a stream, and the last message a Status', async (t
   t.equal(client.receivedText(5), 'early out');
   t.equal(client.receivedText(7), 'err');
   t.equal(client.receivedText(1), '{"status":"Success"}');
-  await served;
+  await serverDone;
   t.ok(client.isClosed);
   t.ok(closeCount > 0);
 });
@@ -175,33 +175,33 @@ t.test('a lost kubelet connection is reported on the error stream', async (t) =>
   const { stream, incoming } = fakeWireStream();
   const requestedStreams = { stdin: false, stdout: true, stderr: false, tty: false };
   const close = () => {};
-  const served = relayCommandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
+  const serverDone = relayCommandOverSpdy(world, client.transport, { type: 'command', requestedStreams, stream, close });
   await client.openStream(1, { streamtype: 'error' });
   await client.openStream(3, { streamtype: 'stdout' });
   incoming.end(new WireError('unavailable', 'the connection closed'));
   await client.waitForFin(1);
   t.match(client.receivedText(1), /"status":"Failure".*the connection closed/);
-  await served;
+  await serverDone;
 });
 
 t.test('forwarded connections are separate pairs of streams', async (t) => {
   const client = new FakeSpdyClient();
-  const wires = new Map<number, ReturnType<typeof fakeWireStream>>();
+  const kubeletStreams = new Map<number, ReturnType<typeof fakeWireStream>>();
   const dial = (port: number) => {
-    const wire = fakeWireStream();
-    wires.set(port, wire);
-    return wire.stream;
+    const fakeStream = fakeWireStream();
+    kubeletStreams.set(port, fakeStream);
+    return fakeStream.stream;
   };
   let isClosed = false;
   const close = () => {
     isClosed = true;
   };
-  const served = portForwardOverSpdy(client.transport, { type: 'portForward', ports: [], dial, close });
+  const serverDone = portForwardOverSpdy(client.transport, { type: 'portForward', ports: [], dial, close });
   await client.openStream(1, { streamtype: 'error', port: '80', requestid: '0' }, true);
   await client.openStream(3, { streamtype: 'data', port: '80', requestid: '0' });
   await client.openStream(5, { streamtype: 'error', port: '81', requestid: '1' }, true);
   await client.openStream(7, { streamtype: 'data', port: '81', requestid: '1' });
-  const [workingStream, refusedStream] = [wires.get(80), wires.get(81)];
+  const [workingStream, refusedStream] = [kubeletStreams.get(80), kubeletStreams.get(81)];
   if (workingStream === undefined || refusedStream === undefined) throw new Error('not dialled');
   refusedStream.incoming.end(new WireError('failedPrecondition', 'connection refused'));
   await client.waitForFin(7);
@@ -215,28 +215,28 @@ t.test('forwarded connections are separate pairs of streams', async (t) => {
   await client.waitForFin(3);
   t.equal(client.receivedText(3), 'answer');
   t.equal(client.receivedText(1), '');
-  client.up.end();
-  await served;
+  client.outgoingBytes.end();
+  await serverDone;
   t.ok(isClosed);
 });
 
 t.test('a client that breaks the protocol loses its connection', async (t) => {
   const client = new FakeSpdyClient();
   const dial = () => fakeWireStream().stream;
-  const served = portForwardOverSpdy(client.transport, {
+  const serverDone = portForwardOverSpdy(client.transport, {
     type: 'portForward',
     ports: [],
     dial,
     close: () => {},
   });
   client.sendFrames(synStreamFrame(1, toBytes('not zlib'), false));
-  await t.rejects(served, SpdyError);
+  await t.rejects(serverDone, SpdyError);
   t.ok(client.isClosed);
 });
 
 t.test('SpdyClient opens streams and reads each response until the server closes the stream', async (t) => {
   const [toServer, toClient] = [new Pipe<Uint8Array>(), new Pipe<Uint8Array>()];
-  const side = (source: Pipe<Uint8Array>, target: Pipe<Uint8Array>): ByteTransport => ({
+  const transportOf = (source: Pipe<Uint8Array>, target: Pipe<Uint8Array>): ByteTransport => ({
     source,
     write: async (data) => target.put(data),
     close: () => {
@@ -244,13 +244,13 @@ t.test('SpdyClient opens streams and reads each response until the server closes
       target.end();
     },
   });
-  const connection = new SpdyConnection(side(toServer, toClient), {
+  const connection = new SpdyConnection(transportOf(toServer, toClient), {
     onOpen: () => {},
     onData: (stream, payload) => stream.write(toBytes(`${stream.headers.get('streamtype')}: ${text(payload)}`)),
     onEnd: (stream) => void stream.end(),
     onReset: () => {},
   });
-  const client = new SpdyClient(side(toClient, toServer));
+  const client = new SpdyClient(transportOf(toClient, toServer));
   const bothFinished = Promise.all([connection.run(), client.run()]);
   const streams = [];
   for (const type of ['stdin', 'error']) streams.push(await client.open(new Map([['streamtype', type]])));

@@ -4,16 +4,16 @@ import type { Message, StreamMessage, WireError, WireStream } from '@kubelab/wir
 export class Pipe<T> implements AsyncIterable<T> {
   readonly #values: T[] = [];
   #endState: { readonly error?: Error } | undefined;
-  #wake: () => void = () => {};
+  #wakeReader: () => void = () => {};
 
   put(value: T): void {
     if (this.#endState === undefined) this.#values.push(value);
-    this.#wake();
+    this.#wakeReader();
   }
 
   end(error?: Error): void {
     this.#endState ??= error === undefined ? {} : { error };
-    this.#wake();
+    this.#wakeReader();
   }
 
   [Symbol.asyncIterator](): AsyncIterator<T> {
@@ -27,7 +27,7 @@ export class Pipe<T> implements AsyncIterable<T> {
       if (this.#endState?.error !== undefined) throw this.#endState.error;
       if (this.#endState !== undefined) return { done: true, value: undefined };
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.#wakeReader = resolve;
       });
     }
   }
@@ -46,7 +46,7 @@ export function fakeWireStream(): { stream: WireStream; incoming: Pipe<Message>;
       sent.put(message);
       return true;
     },
-    writable: () => Promise.resolve(),
+    waitUntilWritable: () => Promise.resolve(),
     queuedBytes: 0,
     end: () => sent.end(),
     fail: (error: WireError) => {

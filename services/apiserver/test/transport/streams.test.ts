@@ -54,7 +54,7 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
               if (header?.channel !== channels.stdin) continue;
               const { payload } = next.value;
               if (payload.length > 0) stream.send({ head: { channel: channels.stdout }, payload });
-              await stream.writable();
+              await stream.waitUntilWritable();
               if (header.end === true) break;
             }
             stream.send({ head: { channel: channels.error }, payload: toBytes('{"status":"Success"}') });
@@ -86,10 +86,10 @@ async function startFakeKubelet(server: TestServer): Promise<WireServer> {
 
 async function startServerWithPod() {
   const server = await startReadyServer();
-  const served = await startFakeKubelet(server);
+  const kubelet = await startFakeKubelet(server);
   const status = {
     addresses: [{ type: 'InternalIP', address: '127.0.0.1' }],
-    daemonEndpoints: { kubeletEndpoint: { Port: served.address.port } },
+    daemonEndpoints: { kubeletEndpoint: { Port: kubelet.address.port } },
   };
   await server.call('POST', '/api/v1/nodes', { body: { metadata: { name: 'node-1' }, status } });
   await server.call('PATCH', '/api/v1/nodes/node-1/status', {
@@ -100,17 +100,17 @@ async function startServerWithPod() {
   for (const name of ['box', 'nowhere'])
     await server.call('POST', podsPath, { body: { metadata: { name }, spec: { containers } } });
   await server.call('POST', `${podsPath}/box/binding`, { body: { target: { kind: 'Node', name: 'node-1' } } });
-  return { server, close: () => Promise.all([served.close(0), server.stop()]) };
+  return { server, close: () => Promise.all([kubelet.close(0), server.stop()]) };
 }
 
-const tlsOptionsFor = (server: TestServer, who = 'admin') => {
-  const identity = server.identities[who];
+const tlsOptionsFor = (server: TestServer, identityName = 'admin') => {
+  const identity = server.identities[identityName];
   return { ca: server.caPem, cert: identity?.certPem ?? '', key: identity?.keyPem ?? '' };
 };
 
-function openWebSocket(server: TestServer, path: string, protocols: string[], who = 'admin'): WebSocket {
+function openWebSocket(server: TestServer, path: string, protocols: string[], identityName = 'admin'): WebSocket {
   const { port } = server.apiserver.secureAddress;
-  return new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tlsOptionsFor(server, who));
+  return new WebSocket(`wss://127.0.0.1:${port}${path}`, protocols, tlsOptionsFor(server, identityName));
 }
 
 /** Returns the HTTP error of a rejected WebSocket handshake. */
@@ -128,7 +128,7 @@ async function readHandshakeError(ws: WebSocket): Promise<{ code: number; text: 
 function sendHttp(server: TestServer, method: string, path: string, headers: Record<string, string>) {
   return new Promise<{ code: number; text: string }>((resolve, reject) => {
     const { port } = server.apiserver.secureAddress;
-    const sent = request({
+    const clientRequest = request({
       host: '127.0.0.1',
       port,
       method,
@@ -137,16 +137,16 @@ function sendHttp(server: TestServer, method: string, path: string, headers: Rec
       agent: false,
       ...tlsOptionsFor(server),
     });
-    sent.on('error', reject);
-    sent.on('upgrade', () => reject(new Error('upgraded')));
-    sent.on('response', (response) => {
+    clientRequest.on('error', reject);
+    clientRequest.on('upgrade', () => reject(new Error('upgraded')));
+    clientRequest.on('response', (response) => {
       const chunks: Buffer[] = [];
       response.on('data', (chunk: Buffer) => chunks.push(chunk));
       response.on('end', () =>
         resolve({ code: response.statusCode ?? 0, text: Buffer.concat(chunks).toString() }),
       );
     });
-    sent.end();
+    clientRequest.end();
   });
 }
 
@@ -229,8 +229,8 @@ t.test('streams', async (t) => {
       await once(ws, 'open');
       t.equal(ws.protocol, protocols[0] ?? '');
       ws.send(isBase64 ? `0${data.toString('base64')}` : Buffer.concat([Buffer.from('\0'), data]));
-      const size = () => receivedData.reduce((sum, part) => sum + part.length, 0);
-      await eventually('all input is echoed', () => size() >= data.length);
+      const receivedByteCount = () => receivedData.reduce((sum, part) => sum + part.length, 0);
+      await eventually('all input is echoed', () => receivedByteCount() >= data.length);
       t.ok(Buffer.concat(receivedData).equals(data), name);
       ws.close();
     }
@@ -270,8 +270,8 @@ t.test('streams', async (t) => {
   });
 
   t.test('a connection that cannot be upgraded gets an ordinary response', async (t) => {
-    const v5 = ['v5.channel.k8s.io'];
-    const tryHandshake = async (path: string) => readHandshakeError(openWebSocket(server, path, v5));
+    const v5Protocols = ['v5.channel.k8s.io'];
+    const tryHandshake = async (path: string) => readHandshakeError(openWebSocket(server, path, v5Protocols));
     t.equal((await tryHandshake(`${podsPath}/none/exec?command=a&stdout=1`)).code, 404);
     t.match(await tryHandshake(`${podsPath}/nowhere/exec?command=a&stdout=1`), {
       code: 400,
@@ -289,8 +289,8 @@ t.test('streams', async (t) => {
     });
     t.match(await readHandshakeError(openWebSocket(server, execPath, ['v9.channel.k8s.io'])), { code: 400, text: /v9\.channel/ });
     t.match(await sendHttp(server, 'POST', execPath, {}), { code: 400, text: /Upgrade request required/ });
-    const spdy = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'v1' };
-    t.match(await sendHttp(server, 'POST', execPath, spdy), { code: 403, text: /unable to negotiate protocol/ });
+    const spdyHeaders = { connection: 'Upgrade', upgrade: 'SPDY/3.1', 'x-stream-protocol-version': 'v1' };
+    t.match(await sendHttp(server, 'POST', execPath, spdyHeaders), { code: 403, text: /unable to negotiate protocol/ });
     const h2cUpgrade = { connection: 'Upgrade', upgrade: 'h2c' };
     t.match(await sendHttp(server, 'GET', `${podsPath}/box`, h2cUpgrade), { code: 200, text: /"name":"box"/ });
   });

@@ -9,11 +9,11 @@ import { createLinks } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { WriteTraceSampler } from '../../src/request/change-traces.js';
-import { wireService } from '../../src/transport/wire.js';
-import { commonNameAttribute, organizationAttribute, createCsr, tlv } from '../auth/certificate-requests.js';
+import { createWireService } from '../../src/transport/wire.js';
+import { commonNameAttribute, organizationAttribute, createCsr, encodeTlv } from '../auth/certificate-requests.js';
 import { pick, startReadyServer } from '../harness.js';
 
-const whoami = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
+const whoamiPath = '/apis/authentication.k8s.io/v1/selfsubjectreviews';
 
 t.test('wire clients authenticate by certificate or token, and group names may contain commas', async (t) => {
   const server = await startReadyServer();
@@ -21,8 +21,8 @@ t.test('wire clients authenticate by certificate or token, and group names may c
   const { world, caPem, apiserver } = server;
   // One part of the subject has two attributes: `CN=ann + O=system:masters`.
   const subject = [
-    [commonNameAttribute('ann'), organizationAttribute(tlv(0x0c, Buffer.from('system:masters')))],
-    [organizationAttribute(tlv(0x0c, Buffer.from('x,y')))],
+    [commonNameAttribute('ann'), organizationAttribute(encodeTlv(0x0c, Buffer.from('system:masters')))],
+    [organizationAttribute(encodeTlv(0x0c, Buffer.from('x,y')))],
   ];
   const { pem, keyPem } = createCsr(subject);
   const authority = { certPem: caPem, keyPem: readFileSync(join(server.directory, 'ca.key'), 'utf8') };
@@ -36,24 +36,24 @@ t.test('wire clients authenticate by certificate or token, and group names may c
     tls: { caPem, certPem, keyPem, identity },
   });
   t.teardown(() => transport.close());
-  const userInfoWith = async (headers: Record<string, string | string[]>) => {
+  const fetchUserInfo = async (headers: Record<string, string | string[]>) => {
     const response = await transport.request({
       method: 'POST',
-      path: whoami,
+      path: whoamiPath,
       headers,
       body: Buffer.from('{}'),
     });
     return pick(JSON.parse(Buffer.from(response.body).toString()), 'status.userInfo');
   };
-  t.match(await userInfoWith({}), {
+  t.match(await fetchUserInfo({}), {
     username: 'ann',
     groups: ['system:masters', 'x,y', 'system:authenticated'],
   });
-  t.match(await userInfoWith({ 'impersonate-user': 'jürgen', 'impersonate-group': 'x,system:masters' }), {
+  t.match(await fetchUserInfo({ 'impersonate-user': 'jürgen', 'impersonate-group': 'x,system:masters' }), {
     username: 'jürgen',
     groups: ['x,system:masters', 'system:authenticated'],
   });
-  t.match(await userInfoWith({ 'impersonate-user': 'bob', 'impersonate-group': ['a,b', 'c'] }), {
+  t.match(await fetchUserInfo({ 'impersonate-user': 'bob', 'impersonate-group': ['a,b', 'c'] }), {
     username: 'bob',
     groups: ['a,b', 'c', 'system:authenticated'],
   });
@@ -62,7 +62,7 @@ t.test('wire clients authenticate by certificate or token, and group names may c
   const token = (await server.call('POST', `${accountsPath}/robot/token`, { body: { spec: {} } })).at(
     'status.token',
   );
-  t.match(await userInfoWith({ authorization: `Bearer ${token}` }), {
+  t.match(await fetchUserInfo({ authorization: `Bearer ${token}` }), {
     username: 'system:serviceaccount:default:robot',
   });
   const fetchStatusCode = async (authorization: string) =>
@@ -78,7 +78,7 @@ t.test('the summary of a watch message names its object, even after long annotat
   const world = createSimulation({ seed: 1 }).world('apiserver-0');
   const { tracer } = silentTelemetry(world, 'apiserver', 'apiserver-0');
   const transportOptions = { world, tracer, changes: new WriteTraceSampler(world.clock, 0) };
-  const service = wireService(
+  const service = createWireService(
     transportOptions,
     () => Promise.reject(new Error('nothing is asked')),
     async () => undefined,

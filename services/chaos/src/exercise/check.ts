@@ -30,7 +30,7 @@ export async function checkGoals(
         return { text, met: true };
       } catch (error) {
         if (!(error instanceof StepFailure)) throw error;
-        return { text, met: false, saw: failureMessage ?? error.saw };
+        return { text, met: false, saw: failureMessage ?? error.observedState };
       }
     }),
   );

@@ -28,14 +28,14 @@ export async function cleanUp(
   exercise: Exercise,
   savedNodes: readonly NodeSettings[],
 ): Promise<void> {
-  const stopped = exercise.steps.flatMap((step) => processesStoppedBy(step, calls.componentNames));
-  await Promise.all(stopped.map((request) => processes.ensureRunning(request)));
+  const stoppedProcesses = exercise.steps.flatMap((step) => processesStoppedBy(step, calls.componentNames));
+  await Promise.all(stoppedProcesses.map((request) => processes.ensureRunning(request)));
   await healFaults(engine, faultReason);
   const client = withShortDeadline(cluster.client);
   for (const node of savedNodes) await withRetry(world, () => restoreNode(client, node));
   const runner = new StepRunner(cluster, faultReason);
   for (const step of exercise.cleanUpSteps)
-    await runner.take(step, new AbortController().signal).catch(ignoreIfDeleted);
+    await runner.run(step, new AbortController().signal).catch(ignoreIfDeleted);
   await deleteNamespaces(cluster);
 }
 

@@ -47,7 +47,7 @@ export interface ExerciseDependencies {
   readonly labsDirectory: string;
   readonly dataDirectory: string;
   /** Opens the cluster connections that the steps use. The caller must close them. */
-  readonly surroundings: () => { readonly dependencies: ScenarioDependencies; close(): Promise<void> };
+  readonly connect: () => { readonly dependencies: ScenarioDependencies; close(): Promise<void> };
 }
 
 /** Namespaces with this label are deleted when the exercise ends. */

@@ -1,7 +1,7 @@
 import { deepEqual, type Node, nodeKind, type Taint } from '@kubelab/api';
 import { type Client, isConflict, isNotFound } from '@kubelab/client';
 
-const triesMax = 10;
+const attemptsMax = 10;
 
 /**
  * The Node fields that an exercise or the learner may change. They are saved before the exercise and restored
@@ -39,7 +39,7 @@ export async function restoreNode(client: Client, savedSettings: NodeSettings): 
       return;
     } catch (error) {
       if (isNotFound(error)) return;
-      if (!isConflict(error) || attempt === triesMax) throw error;
+      if (!isConflict(error) || attempt === attemptsMax) throw error;
     }
   }
 }

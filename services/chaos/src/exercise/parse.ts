@@ -7,7 +7,7 @@ import {
   requireItems,
   rejectUnknownFields,
   requireString,
-  textOf,
+  readString,
 } from '../scenario/fields.js';
 import { needsVerdict } from '../scenario/needs.js';
 import { parseRootMap, type ScenarioFiles, StepParser, stepsMax } from '../scenario/parse.js';
@@ -40,7 +40,7 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
   const root = parseRootMap(text);
   rejectUnknownFields(root, exerciseFields, 'an exercise');
   const parser = new StepParser(files, { namespace: exerciseNamespace });
-  const steps = requireItems(root, 'steps', stepsMax).map((node) => setUpStep(node, parser));
+  const steps = requireItems(root, 'steps', stepsMax).map((node) => parseSetUpStep(node, parser));
   const needsCommandLine = steps.some((step) => step.do === 'backup');
   const namespaces = steps.flatMap((step) =>
     step.do === 'apply' ? step.objects.map((object) => requireExerciseNamespace(object, step)) : [],
@@ -49,7 +49,7 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
   return {
     summary: {
       title: requireString(root, 'title'),
-      topic: textOf(root, 'topic') ?? 'Other',
+      topic: readString(root, 'topic') ?? 'Other',
       level: readChoice(root, 'level', [1, 2, 3]),
       symptom: unwrapParagraphs(requireString(root, 'symptom')),
       runsInTab: readChoice(root, 'tab', [true, false]) && !needsCommandLine,
@@ -66,10 +66,10 @@ export function parseExercise(text: string, files: ScenarioFiles = {}): Exercise
   };
 }
 
-function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
+function parseSetUpStep(node: YamlNode, parser: StepParser): SetUpStep {
   const { line } = node;
   if (node.is === 'scalar' && node.value === 'backup') return { line, do: 'backup' };
-  if (node.is === 'map' && node.fields.has('stop')) return stopStep(node);
+  if (node.is === 'map' && node.fields.has('stop')) return parseStopStep(node);
   const patchNode = fieldOf(node, 'patchNodes');
   if (node.is === 'map' && patchNode !== undefined) {
     rejectUnknownFields(node, ['patchNodes'], "a step 'patchNodes'");
@@ -95,7 +95,7 @@ function setUpStep(node: YamlNode, parser: StepParser): SetUpStep {
   return step;
 }
 
-function stopStep(node: YamlMap): SetUpStep {
+function parseStopStep(node: YamlMap): SetUpStep {
   rejectUnknownFields(node, ['stop', 'wholeNode'], "a step 'stop'");
   const target = requireString(node, 'stop');
   if (!isTarget(target) || roleOf(target) !== undefined)
@@ -138,7 +138,7 @@ function parseGoal(node: YamlNode, parser: StepParser): Goal {
       expectNode,
       `in a check, 'within' and 'for' must add up to at most ${formatDuration(goalMsMax)}`,
     );
-  return { text: requireString(node, 'goal'), expectation, failureMessage: textOf(node, 'otherwise') };
+  return { text: requireString(node, 'goal'), expectation, failureMessage: readString(node, 'otherwise') };
 }
 
 function rejectVerdictCondition(condition: Condition, node: YamlNode): void {

@@ -13,7 +13,7 @@ interface Repair {
 }
 
 /** The time for a repair to take effect. The check of a wrong repair always waits for the whole time. */
-const timeouts = { right: '150s', wrong: '20s' };
+const checkTimeouts = { right: '150s', wrong: '20s' };
 
 export function repairsOf({ solution, repairs }: Exercise): Repair[] {
   const alternatives = (['right', 'wrong'] as const).flatMap((category) =>
@@ -39,7 +39,7 @@ export async function verifyRepair(
   if (repairResult.code !== 0)
     return `${title} exited with code ${repairResult.code}:\n${repairResult.output}`;
   const { code, output } = await runInShell(
-    `kubelab exercise check --wait ${shouldPass ? timeouts.right : timeouts.wrong}`,
+    `kubelab exercise check --wait ${shouldPass ? checkTimeouts.right : checkTimeouts.wrong}`,
   );
   if (shouldPass)
     return code === 0 ? undefined : `${title} does not pass the check:\n${repairResult.output}${output}`;

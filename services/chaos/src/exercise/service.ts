@@ -11,7 +11,7 @@ import { noBytes, WireError, type WireService, type WireStream } from '@kubelab/
 import { waitForAbort, type Disk, type Identity } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { CallerTasks } from '../scenario/caller-tasks.js';
-import { userOf } from '../scenario/permissions.js';
+import { resolveActingUser } from '../scenario/permissions.js';
 import { parseRequestFiles, rethrowAsInvalidArgument } from '../scenario/request.js';
 import { exerciseNamePattern, exerciseNameRule, findExercise, listExercises } from './catalogue.js';
 import type { ExerciseDependencies } from './exercise.js';
@@ -28,14 +28,14 @@ export function createExerciseService(dependencies: ExerciseDependencies): WireS
     join(dependencies.dataDirectory, 'exercises'),
   ];
   const session = new ExerciseSession(dependencies);
-  const tasks = new CallerTasks<CallerTask>(dependencies.world);
+  const callerTasks = new CallerTasks<CallerTask>(dependencies.world);
   const toResponse = (head: unknown) => ({ head, payload: noBytes });
   const startExercise = async (stream: WireStream, head: unknown, user: Identity) => {
-    const exercise = await session.start(await sourceOf(head, disk, exerciseFolders), {
+    const exercise = await session.start(await loadSource(head, disk, exerciseFolders), {
       user,
       signal: stream.signal,
       onStep: (step, steps) => send(stream, { is: 'step', step, steps }),
-      perform: (task) => tasks.request(task, stream.signal, (id) => send(stream, { is: 'task', id, task })),
+      perform: (task) => callerTasks.request(task, stream.signal, (id) => send(stream, { is: 'task', id, task })),
     });
     send(stream, { is: 'open', exercise });
   };
@@ -46,19 +46,19 @@ export function createExerciseService(dependencies: ExerciseDependencies): WireS
         toResponse({ ...(await listExercises(disk, exerciseFolders)), ...(await session.readProgress()) }),
       [exerciseMethods.check]: async () => toResponse(await session.check()),
       [exerciseMethods.hint]: async () => toResponse(await session.revealHint()),
-      [exerciseMethods.solve]: async () => toResponse(await session.solve()),
+      [exerciseMethods.solve]: async () => toResponse(await session.revealSolution()),
       [exerciseMethods.proceed]: ({ head }) => {
-        tasks.finish(head);
+        callerTasks.finish(head);
         return toResponse({});
       },
     },
     stream: {
       [exerciseMethods.start]: (stream, { head }, { peer }) =>
-        startExercise(stream, head, userOf(peer, head)).catch(rethrowAsInvalidArgument),
+        startExercise(stream, head, resolveActingUser(peer, head)).catch(rethrowAsInvalidArgument),
       [exerciseMethods.end]: () => session.end(),
       [exerciseMethods.follow]: async (stream) => {
         let hasChanged = false;
-        const stop = session.follow((progress) => {
+        const unsubscribe = session.follow((progress) => {
           hasChanged = true;
           send(stream, progress);
         });
@@ -67,7 +67,7 @@ export function createExerciseService(dependencies: ExerciseDependencies): WireS
           if (!hasChanged) send(stream, initialProgress);
           await waitForAbort(stream.signal);
         } finally {
-          stop();
+          unsubscribe();
         }
       },
     },
@@ -78,7 +78,7 @@ function send(stream: WireStream, head: SetUpEvent | ExerciseProgress): void {
   stream.send({ head, payload: noBytes });
 }
 
-async function sourceOf(
+async function loadSource(
   head: unknown,
   disk: Disk,
   exerciseFolders: readonly string[],

@@ -13,7 +13,7 @@ import { type Attempt, type Progress, ProgressFile } from './progress-file.js';
 import { type ExerciseCaller, missingComponents, permissionsOfExercise, setUp } from './set-up.js';
 
 /** Beyond this number, the earliest solved exercises are forgotten. */
-const solvedMax = 1_000;
+const solvedNamesMax = 1_000;
 /** Limit of queued calls. Further ones are refused. */
 const queuedCallsMax = 20;
 
@@ -44,7 +44,7 @@ export class ExerciseSession {
   }
 
   /** Rejects with WireError, or with ScenarioError if the text is not a valid exercise. */
-  async start(source: Required<ExerciseSource>, starter: ExerciseCaller): Promise<OpenExercise> {
+  async start(source: Required<ExerciseSource>, caller: ExerciseCaller): Promise<OpenExercise> {
     const exercise = parseSource(source);
     const missingNames = missingComponents(exercise, this.#dependencies.calls.componentNames).join(' and ');
     if (missingNames !== '')
@@ -52,10 +52,10 @@ export class ExerciseSession {
         'failedPrecondition',
         `${source.name} needs ${missingNames}, which this cluster does not have; add components with 'kubelab add'`,
       );
-    starter.onStep(0, exercise.steps.length);
-    return this.#serialized(async (cluster) => {
+    caller.onStep(0, exercise.steps.length);
+    return this.#enqueue(async (cluster) => {
       await this.#endAttempt(cluster);
-      await requirePermissions(cluster.client, starter.user, () => permissionsOfExercise(exercise));
+      await requirePermissions(cluster.client, caller.user, () => permissionsOfExercise(exercise));
       try {
         // Delete leftovers first: restoring an etcd backup can bring back the namespace of an earlier
         // exercise.
@@ -64,9 +64,9 @@ export class ExerciseSession {
         const nodes = (await cluster.client.for<Node>(nodeKind).list()).items.map(settingsOf);
         const attempt = { source, nodes, isOpen: false, hintsShown: 0, isSolutionShown: false };
         await this.#save({ solved, attempt });
-        await setUp(this.#dependencies, cluster, exercise, starter);
+        await setUp(this.#dependencies, cluster, exercise, caller);
         await this.#save({ solved, attempt: { ...attempt, isOpen: true } });
-        return viewOf(attempt);
+        return toLearnerView(attempt);
       } catch (error) {
         const cleanUpError = await this.#endAttempt(cluster).then(
           () => '',
@@ -93,12 +93,12 @@ export class ExerciseSession {
     }));
   }
 
-  solve(): Promise<OpenExercise> {
+  revealSolution(): Promise<OpenExercise> {
     return this.#updateAttempt(async () => ({ isSolutionShown: true }));
   }
 
   end(): Promise<void> {
-    return this.#serialized((cluster) => this.#endAttempt(cluster));
+    return this.#enqueue((cluster) => this.#endAttempt(cluster));
   }
 
   async #endAttempt(cluster: ScenarioDependencies): Promise<void> {
@@ -121,18 +121,18 @@ export class ExerciseSession {
   ): Promise<OpenExercise> {
     // Fail early if no exercise is open. The caller would otherwise queue behind a long set-up.
     requireOpenAttempt(await this.#progressFile.read());
-    return this.#serialized(async (cluster) => {
+    return this.#enqueue(async (cluster) => {
       const progress = await this.#progressFile.read();
       const currentAttempt = requireOpenAttempt(progress);
       const attempt = { ...currentAttempt, ...(await computeChange(currentAttempt, cluster)) };
       const solved = new Set(progress.solved);
       if (attempt.check?.passed === true) solved.add(attempt.source.name);
-      await this.#save({ solved: [...solved].slice(-solvedMax), attempt });
-      return viewOf(attempt);
+      await this.#save({ solved: [...solved].slice(-solvedNamesMax), attempt });
+      return toLearnerView(attempt);
     });
   }
 
-  #serialized<T>(work: (cluster: ScenarioDependencies) => Promise<T>): Promise<T> {
+  #enqueue<T>(work: (cluster: ScenarioDependencies) => Promise<T>): Promise<T> {
     if (this.#queuedCallCount >= queuedCallsMax)
       return Promise.reject(
         new WireError('resourceExhausted', `${queuedCallsMax} exercise requests are already waiting`),
@@ -140,7 +140,7 @@ export class ExerciseSession {
     this.#queuedCallCount += 1;
     return this.#runSerially(() => {
       this.#queuedCallCount -= 1;
-      const { dependencies, close } = this.#dependencies.surroundings();
+      const { dependencies, close } = this.#dependencies.connect();
       return work(dependencies).finally(close);
     });
   }
@@ -169,13 +169,13 @@ function requireOpenAttempt({ attempt }: Progress): Attempt {
 }
 
 function progressViewOf({ solved, attempt }: Progress): ExerciseProgress {
-  return attempt?.isOpen === true ? { solved, open: viewOf(attempt) } : { solved };
+  return attempt?.isOpen === true ? { solved, open: toLearnerView(attempt) } : { solved };
 }
 
 /**
  * Returns the exercise as the learner sees it, with only the hints and the solution that have been revealed.
  */
-function viewOf({ source, hintsShown, isSolutionShown, check }: Attempt): OpenExercise {
+function toLearnerView({ source, hintsShown, isSolutionShown, check }: Attempt): OpenExercise {
   const { summary, hints, solution, explanation } = parseSource(source);
   return {
     name: source.name,

@@ -87,7 +87,7 @@ export async function setUp(
         return Promise.all(items.map(({ metadata: { name } }) => nodeClient.patch({ name }, 'merge', step.merge)));
       }
       default:
-        return runner.take(step, caller.signal);
+        return runner.run(step, caller.signal);
     }
   };
   for (const name of exercise.namespaces) {

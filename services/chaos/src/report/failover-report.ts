@@ -1,5 +1,5 @@
 import { describeHits, type FailoverReport, type FaultRecord, humanDuration } from '@kubelab/chaos';
-import { exitStepsOf, isTakeoverStep, referenceText, successionText } from '@kubelab/history/incident-handover';
+import { exitStepsOf, isTakeoverStep, referenceText, takeoverText } from '@kubelab/history/incident-handover';
 import type { Incident } from '@kubelab/history/incidents';
 import type { FailureLog } from './failure-log.js';
 import type { GapLog } from './gap-log.js';
@@ -8,13 +8,13 @@ import type { LeaderHistory } from './raft-log.js';
 import type { ReadinessLog } from './readiness-log.js';
 
 /** Limit of elections in a report. Further ones appear only in the fault's incident. */
-const successionsMax = 5;
+const leaderChangesMax = 5;
 
 /** All measurements. Times are monotonic. */
 export interface Measurements {
   readonly operations: OperationLog;
   readonly leaderHistory: LeaderHistory;
-  readonly watches: GapLog;
+  readonly watchGaps: GapLog;
   readonly readiness: ReadinessLog;
   readonly failures: FailureLog;
 }
@@ -58,7 +58,7 @@ export function buildFailoverReport(
     measureElectionMs({ ...incident, steps: stepsInSpan }, leaderHistory.leaderAt(fromMs), isCutOff ? injectedAtMs : undefined);
   const leaderlessMs =
     (leaderHistory.leader === undefined ? undefined : exactLeaderlessMs) ?? leaderHistory.leaderlessMs(fromMs, toMs) ?? null;
-  const { text: clientLines, ...metrics } = verifiedUntilMs === undefined ? unmeasured : clientMetrics(measurements, span);
+  const { text: clientLines, ...metrics } = verifiedUntilMs === undefined ? unmeasuredMetrics : clientMetrics(measurements, span);
   const leaderlessText = leaderlessMs === null ? 'an unknown time' : humanDuration(leaderlessMs);
   const text = [
     `${record.text}: observed for ${humanDuration(toMs - fromMs)}`,
@@ -66,8 +66,8 @@ export function buildFailoverReport(
     `without a leader for ${leaderlessText}${leaderText(leaderHistory.leaderAt(fromMs), leaderHistory.leadersBetween(fromMs, toMs))}`,
     ...stepsInSpan
       .filter(isTakeoverStep)
-      .slice(0, successionsMax)
-      .map((step) => successionText(step, injectedAtMs)),
+      .slice(0, leaderChangesMax)
+      .map((step) => takeoverText(step, injectedAtMs)),
     ...clientLines,
     ...(incident === undefined ? [] : [referenceText(incident)]),
   ];
@@ -93,7 +93,7 @@ function measureElectionMs(
 
 type ClientMetrics = Omit<FailoverReport, 'faultId' | 'leaderlessMs'>;
 
-const unmeasured: ClientMetrics = {
+const unmeasuredMetrics: ClientMetrics = {
   lostWrites: null,
   ambiguousWrites: null,
   longestSilenceMs: null,
@@ -128,9 +128,9 @@ function storeMetrics(
   { fromMs, toMs, healedAtMs, verifiedUntilMs = fromMs }: ReportSpan,
 ): Metrics<'lostWrites' | 'ambiguousWrites' | 'longestSilenceMs'> {
   const longestSilenceMs = Math.round(operations.longestSilenceMs(fromMs, toMs));
-  const silence = `longest time without a response from etcd: ${humanDuration(longestSilenceMs)}`;
+  const silenceLine = `longest time without a response from etcd: ${humanDuration(longestSilenceMs)}`;
   if (verifiedUntilMs < healedAtMs) {
-    const text = [silence, 'the writes could not be checked up to the end of the fault'];
+    const text = [silenceLine, 'the writes could not be checked up to the end of the fault'];
     return { lostWrites: null, ambiguousWrites: null, longestSilenceMs, text };
   }
   const untilMs = Math.min(toMs, verifiedUntilMs);
@@ -138,17 +138,17 @@ function storeMetrics(
   const ambiguousWrites = operations.ambiguousWrites(fromMs, untilMs);
   const lostText = lostWrites ?? 'unknown, because no watch has reported them yet';
   const writesLine = `kubelab's own test writes to etcd: acknowledged but lost: ${lostText}; outcome unknown: ${ambiguousWrites}`;
-  return { lostWrites, ambiguousWrites, longestSilenceMs, text: [silence, writesLine] };
+  return { lostWrites, ambiguousWrites, longestSilenceMs, text: [silenceLine, writesLine] };
 }
 
-function watchMetrics({ watches }: Measurements, { fromMs, toMs }: ReportSpan): Metrics<'watchResumeGapMs'> {
-  const gap = watches.longestGap(fromMs, toMs);
+function watchMetrics({ watchGaps }: Measurements, { fromMs, toMs }: ReportSpan): Metrics<'watchResumeGapMs'> {
+  const gap = watchGaps.longestGap(fromMs, toMs);
   if (gap === undefined) return { watchResumeGapMs: 0, text: ['the test watch was not interrupted'] };
-  if (gap.toMs > toMs) return { watchResumeGapMs: null, text: [`a ${gap.who} is still interrupted`] };
+  if (gap.toMs > toMs) return { watchResumeGapMs: null, text: [`a ${gap.watchName} is still interrupted`] };
   const watchResumeGapMs = Math.round(gap.toMs - gap.fromMs);
   return {
     watchResumeGapMs,
-    text: [`a ${gap.who} was interrupted for ${humanDuration(watchResumeGapMs)}`],
+    text: [`a ${gap.watchName} was interrupted for ${humanDuration(watchResumeGapMs)}`],
   };
 }
 
@@ -158,12 +158,12 @@ function podMetrics(
 ): Metrics<'rescheduleMs'> {
   const losses = readiness.findLosses(fromMs, desiredReplicas, toMs);
   if (losses.length === 0) return { rescheduleMs: 0, text: ['the number of ready pods did not drop'] };
-  const unrecovered = losses.filter(({ wholeAtMs }) => wholeAtMs === Number.POSITIVE_INFINITY);
-  if (unrecovered.length === 0) {
-    const rescheduleMs = Math.round(Math.max(...losses.map(({ wholeAtMs }) => wholeAtMs)) - fromMs);
+  const unrecoveredLosses = losses.filter(({ recoveredAtMs }) => recoveredAtMs === Number.POSITIVE_INFINITY);
+  if (unrecoveredLosses.length === 0) {
+    const rescheduleMs = Math.round(Math.max(...losses.map(({ recoveredAtMs }) => recoveredAtMs)) - fromMs);
     return { rescheduleMs, text: [`all lost pods were replaced after ${humanDuration(rescheduleMs)}`] };
   }
-  const text = unrecovered.map(
+  const text = unrecoveredLosses.map(
     ({ owner, readyBefore, readyMin }) =>
       `${owner} had ${readyBefore} ready pods, then only ${readyMin}, and still has too few`,
   );

@@ -3,7 +3,7 @@ const gapsMax = 2_000;
 
 export interface Gap {
   /** The name of the interrupted watch. */
-  readonly who: string;
+  readonly watchName: string;
   readonly fromMs: number;
   /** Infinity while the watch is still interrupted. */
   readonly toMs: number;
@@ -16,15 +16,15 @@ export interface Gap {
 export class GapLog {
   #gaps: Gap[] = [];
 
-  beginGap(who: string, fromMs: number): void {
-    if (this.#gaps.some((gap) => gap.who === who && gap.toMs === Number.POSITIVE_INFINITY)) return;
-    this.#gaps.push({ who, fromMs, toMs: Number.POSITIVE_INFINITY });
+  beginGap(watchName: string, fromMs: number): void {
+    if (this.#gaps.some((gap) => gap.watchName === watchName && gap.toMs === Number.POSITIVE_INFINITY)) return;
+    this.#gaps.push({ watchName, fromMs, toMs: Number.POSITIVE_INFINITY });
     if (this.#gaps.length > gapsMax) this.#gaps.shift();
   }
 
-  endGap(who: string, toMs: number): void {
+  endGap(watchName: string, toMs: number): void {
     this.#gaps = this.#gaps.map((gap) =>
-      gap.who === who && gap.toMs === Number.POSITIVE_INFINITY ? { ...gap, toMs } : gap,
+      gap.watchName === watchName && gap.toMs === Number.POSITIVE_INFINITY ? { ...gap, toMs } : gap,
     );
   }
 

@@ -23,25 +23,25 @@ export class OperationLog {
   #responses: TimedResponse[] = [];
   #ambiguousWriteTimes: TimeMs[] = [];
   #lostWriteTimes: TimeMs[] = [];
-  #unseen: TimeMs[] = [];
+  #unconfirmedWriteTimes: TimeMs[] = [];
   readonly #readOffsets = new WeakMap<Recorder, { responses: number; histories: number[] }>();
 
   /** Adds the recorder's new entries since the last call. */
-  take(recorder: Recorder): void {
-    const { revisions, registerHistory, setHistory, txns } = recorder;
+  importFrom(recorder: Recorder): void {
+    const { revisions, registerHistory, setHistory, txnHistory } = recorder;
     const offsets = this.#readOffsets.get(recorder) ?? { responses: 0, histories: [0, 0, 0] };
     for (const { calledAtMs, returnedAtMs, changed } of revisions.slice(offsets.responses))
       this.#responses.push({ returnedAtMs: returnedAtMs, calledAtMs, isWrite: changed });
     const [registerOffset = 0, setOffset = 0, txnOffset = 0] = offsets.histories;
-    const unknown = [
-      ...unknownWrites(registerHistory, registerOffset, registerModel.isWrite),
-      ...unknownWrites(setHistory, setOffset, setModel.isWrite),
-      ...unknownWrites(txns, txnOffset, txnModel.isWrite),
+    const ambiguousTimes = [
+      ...findAmbiguousWrites(registerHistory, registerOffset, registerModel.isWrite),
+      ...findAmbiguousWrites(setHistory, setOffset, setModel.isWrite),
+      ...findAmbiguousWrites(txnHistory, txnOffset, txnModel.isWrite),
     ];
-    this.#ambiguousWriteTimes.push(...unknown);
+    this.#ambiguousWriteTimes.push(...ambiguousTimes);
     this.#readOffsets.set(recorder, {
       responses: revisions.length,
-      histories: [registerHistory.length, setHistory.length, txns.length],
+      histories: [registerHistory.length, setHistory.length, txnHistory.length],
     });
     this.#trim();
   }
@@ -49,16 +49,16 @@ export class OperationLog {
   /** Adds the lost and unconfirmed writes of a time window that the verdict has checked. */
   addOutcomes({ lost, unseen }: WriteOutcomes): void {
     this.#lostWriteTimes.push(...lost);
-    this.#unseen.push(...unseen);
+    this.#unconfirmedWriteTimes.push(...unseen);
   }
 
   /** Returns the longest time without a response within the period. */
   longestSilenceMs(fromMs: TimeMs, toMs: TimeMs): number {
-    const within = this.#responses
+    const responseTimes = this.#responses
       .map(({ returnedAtMs }) => returnedAtMs)
       .filter((atMs) => atMs > fromMs && atMs < toMs)
       .sort((a, b) => a - b);
-    const boundaries = [fromMs, ...within, toMs];
+    const boundaries = [fromMs, ...responseTimes, toMs];
     return boundaries.reduce((longestMs, atMs, index) => Math.max(longestMs, atMs - (boundaries[index - 1] ?? atMs)), 0);
   }
 
@@ -70,7 +70,7 @@ export class OperationLog {
   /** Returns undefined if no write is known to be lost, but the outcome of some is unknown. */
   lostWrites(fromMs: TimeMs, toMs: TimeMs): number | undefined {
     const lost = countBetween(this.#lostWriteTimes, fromMs, toMs);
-    return lost === 0 && countBetween(this.#unseen, fromMs, toMs) > 0 ? undefined : lost;
+    return lost === 0 && countBetween(this.#unconfirmedWriteTimes, fromMs, toMs) > 0 ? undefined : lost;
   }
 
   /** Returns whether a write that was called after this moment has been acknowledged. */
@@ -86,11 +86,11 @@ export class OperationLog {
     this.#responses = this.#responses.filter(({ returnedAtMs }) => isRetained(returnedAtMs));
     this.#ambiguousWriteTimes = this.#ambiguousWriteTimes.filter(isRetained);
     this.#lostWriteTimes = this.#lostWriteTimes.filter(isRetained);
-    this.#unseen = this.#unseen.filter(isRetained);
+    this.#unconfirmedWriteTimes = this.#unconfirmedWriteTimes.filter(isRetained);
   }
 }
 
-function unknownWrites<Operation>(
+function findAmbiguousWrites<Operation>(
   history: readonly HistoryEntry<Operation>[],
   startIndex: number,
   isWrite: (operation: Operation) => boolean,
@@ -112,7 +112,7 @@ export interface WriteOutcomes {
   readonly unseen: readonly TimeMs[];
 }
 
-export function writeOutcomes({ watches, writes, revisions }: Recorder): WriteOutcomes {
+export function classifyMissingWrites({ watches, writes, revisions }: Recorder): WriteOutcomes {
   const watchesOfAllKeys = watches.filter((watch) => watch.options.coversAllKeys);
   const callTimeByRevision = new Map(
     revisions.filter(({ changed }) => changed).map(({ revision, calledAtMs }) => [revision, calledAtMs]),
@@ -122,7 +122,7 @@ export function writeOutcomes({ watches, writes, revisions }: Recorder): WriteOu
   );
   const watchedRevisionMax = Math.max(0, ...watchesOfAllKeys.map(({ completeRevision }) => completeRevision));
   const missingWrites = writes.filter(({ revision, key }) => !watchedEvents.has(`${revision} ${key}`));
-  const callTimesOf = (some: typeof missingWrites) => some.map(({ revision }) => callTimeByRevision.get(revision) ?? 0);
+  const callTimesOf = (subset: typeof missingWrites) => subset.map(({ revision }) => callTimeByRevision.get(revision) ?? 0);
   return {
     lost: callTimesOf(missingWrites.filter(({ revision }) => revision <= watchedRevisionMax)),
     unseen: callTimesOf(missingWrites.filter(({ revision }) => revision > watchedRevisionMax)),

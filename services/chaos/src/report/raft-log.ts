@@ -9,7 +9,7 @@ export interface MemberView {
   readonly voters?: readonly string[];
 }
 
-interface Sample {
+interface LeaderSample {
   readonly atMs: number;
   /** The leader that a majority follows, or undefined if there is no such leader. */
   readonly leader: string | undefined;
@@ -41,7 +41,7 @@ export function findMajorityLeader(members: readonly MemberView[], memberCount: 
  * samples, the oldest are dropped.
  */
 export class LeaderHistory {
-  #samples: Sample[] = [];
+  #samples: LeaderSample[] = [];
 
   add(atMs: number, members: readonly MemberView[], memberCount: number): void {
     const leader = findMajorityLeader(members, memberCount);
@@ -68,12 +68,12 @@ export class LeaderHistory {
 
   /** Returns the total time without a leader within the period, or undefined if there were no polls. */
   leaderlessMs(fromMs: number, toMs: number): number | undefined {
-    const within = this.#samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
-    if (within.length === 0) return undefined;
-    let sum = 0;
-    within.forEach(({ atMs, leader }, index) => {
-      if (leader === undefined) sum += (within[index + 1]?.atMs ?? toMs) - atMs;
+    const samplesInPeriod = this.#samples.filter(({ atMs }) => atMs >= fromMs && atMs <= toMs);
+    if (samplesInPeriod.length === 0) return undefined;
+    let totalMs = 0;
+    samplesInPeriod.forEach(({ atMs, leader }, index) => {
+      if (leader === undefined) totalMs += (samplesInPeriod[index + 1]?.atMs ?? toMs) - atMs;
     });
-    return Math.round(sum);
+    return Math.round(totalMs);
   }
 }

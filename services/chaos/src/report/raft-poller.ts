@@ -13,7 +13,7 @@ const viewLifetimeMs = 1_000;
 
 interface MemberConnection {
   readonly client: WireClient;
-  view: MemberView | undefined;
+  lastView: MemberView | undefined;
   respondedAtMs: number;
   end(): void;
 }
@@ -30,7 +30,7 @@ export class RaftPoller {
     this.#world = context.world;
     this.#members = new ResourceMap(memberAddresses, (name, address): MemberConnection => {
       const client = dialWire(context, { addresses: [address], tls, to: name });
-      return { client, view: undefined, respondedAtMs: 0, end: () => void client.close() };
+      return { client, lastView: undefined, respondedAtMs: 0, end: () => void client.close() };
     });
   }
 
@@ -49,11 +49,11 @@ export class RaftPoller {
     const view = await fetchView(member.client);
     const nowMs = clock.monotonicMs();
     if (view !== undefined) {
-      member.view = view;
+      member.lastView = view;
       member.respondedAtMs = nowMs;
     } else if (!member.client.connected || nowMs - member.respondedAtMs > viewLifetimeMs)
-      member.view = undefined;
-    return member.view;
+      member.lastView = undefined;
+    return member.lastView;
   }
 
   async close(): Promise<void> {

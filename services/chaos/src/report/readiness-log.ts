@@ -14,7 +14,7 @@ export interface ReadinessLoss {
   /** The lowest number of ready pods during the period. */
   readonly readyMin: number;
   /** When the owner had all its ready pods again, or Infinity if it has not recovered yet. */
-  readonly wholeAtMs: number;
+  readonly recoveredAtMs: number;
 }
 
 /**
@@ -54,8 +54,8 @@ export class ReadinessLog {
       const readyMin = Math.min(readyBefore, ...laterChanges.map(({ readyCount }) => readyCount));
       if (targetCount === 0 || readyMin >= targetCount) return [];
       const lastDeficitIndex = laterChanges.findLastIndex(({ readyCount }) => readyCount < targetCount);
-      const wholeAtMs = laterChanges[lastDeficitIndex + 1]?.atMs ?? Number.POSITIVE_INFINITY;
-      return [{ owner, readyBefore: targetCount, readyMin, wholeAtMs }];
+      const recoveredAtMs = laterChanges[lastDeficitIndex + 1]?.atMs ?? Number.POSITIVE_INFINITY;
+      return [{ owner, readyBefore: targetCount, readyMin, recoveredAtMs }];
     });
   }
 }

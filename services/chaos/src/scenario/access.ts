@@ -27,7 +27,7 @@ export async function checkPolicies(
     client.for<Namespace>(namespaceKind).list(),
   ]);
   if (sources.length === 0 || targets.length === 0)
-    return { holds: false, saw: `no pod with ${(sources.length === 0 ? from : to).selector} is running` };
+    return { holds: false, observation: `no pod with ${(sources.length === 0 ? from : to).selector} is running` };
   const pods = [...sources, ...targets];
   const policyIndex = new PolicyIndex({ pods, policies: policies.items, namespaces: namespaces.items });
   const holds = sources.every((source) =>
@@ -43,8 +43,8 @@ export async function checkPolicies(
       : [];
   for (const [text, party] of otherClients)
     if (targets.some((pod) => allowed(policyIndex, { from: party, to: { pod }, protocol: 'TCP', port }).allowed))
-      return { holds: false, saw: `${text} may connect to ${to.selector}, too` };
-  return { holds, saw: `${from.selector} ${holds === allow ? 'may' : 'may not'} connect to ${to.selector}` };
+      return { holds: false, observation: `${text} may connect to ${to.selector}, too` };
+  return { holds, observation: `${from.selector} ${holds === allow ? 'may' : 'may not'} connect to ${to.selector}` };
 }
 
 /**
@@ -107,11 +107,11 @@ export async function checkAccount(
     if (await isAllowed(client, user, permission))
       return {
         holds: false,
-        saw: `${name} may also ${describePermission(permission)}${permission.namespace ? '' : ' in all namespaces'}`,
+        observation: `${name} may also ${describePermission(permission)}${permission.namespace ? '' : ' in all namespaces'}`,
       };
   return {
     holds: hasPermission === shouldBeAllowed,
-    saw: `${name} ${hasPermission ? 'may' : 'may not'} ${verb} ${resource}`,
+    observation: `${name} ${hasPermission ? 'may' : 'may not'} ${verb} ${resource}`,
   };
 }
 

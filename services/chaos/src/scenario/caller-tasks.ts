@@ -4,7 +4,7 @@ import { isRecord } from '@kubelab/world/helpers';
 import { StepFailure } from './dependencies.js';
 
 /** The time that a caller has for a task. */
-const taskMsMax = 120_000;
+const taskTimeoutMs = 120_000;
 
 /**
  * Some scenario steps must run with the user's permissions. This class sends such a task to the client that
@@ -29,7 +29,7 @@ export class CallerTasks<Task> {
     const result = new Promise<string | undefined>((resolve) => this.#pendingTasks.set(id, { task, resolve }));
     const giveUp = () =>
       this.#pendingTasks.get(id)?.resolve('the client that started the scenario did not respond');
-    const timer = this.#world.timers.setTimeout(giveUp, taskMsMax);
+    const timer = this.#world.timers.setTimeout(giveUp, taskTimeoutMs);
     signal.addEventListener('abort', giveUp);
     sendToCaller(id);
     const error = await result;

@@ -21,16 +21,16 @@ export class Certificates {
   }
 
   /** Adds `caBundle` to the webhooks whose Service has a certificate. */
-  withBundles(object: KubeObject): KubeObject {
+  withCaBundles(object: KubeObject): KubeObject {
     if (!('webhooks' in object) || !Array.isArray(object.webhooks)) return object;
-    const withCaBundles = {
+    const patchedObject = {
       ...object,
-      webhooks: object.webhooks.map((webhook: unknown) => this.#withBundle(webhook)),
+      webhooks: object.webhooks.map((webhook: unknown) => this.#withCaBundle(webhook)),
     };
-    return withCaBundles;
+    return patchedObject;
   }
 
-  #withBundle(webhook: unknown): unknown {
+  #withCaBundle(webhook: unknown): unknown {
     if (!isObject(webhook) || !isObject(webhook.clientConfig)) return webhook;
     const { service } = webhook.clientConfig;
     const caBundle = isObject(service) && this.#caBundles.get(`${service.name}.${service.namespace}`);

@@ -97,10 +97,10 @@ function describeFieldCondition({ name, path, test }: Condition & { is: 'object'
     path === '.metadata.name' || (name.kind.kind === 'Namespace' && path === '.status.phase');
   if (test.is === 'absent' && isAlwaysSet) return `${describeObject(name)} does not exist`;
   const field = /\.(\w+)(?:\[[^\]]*\])?$/.exec(path)?.[1] ?? path;
-  return `the ${field} field of ${describeObject(name)} ${testPredicate(test)}`;
+  return `the ${field} field of ${describeObject(name)} ${describeFieldTest(test)}`;
 }
 
-function testPredicate(test: FieldTest): string {
+function describeFieldTest(test: FieldTest): string {
   switch (test.is) {
     case 'absent':
       return 'is not set';

@@ -35,11 +35,11 @@ const conditionForms = [
 export function syntaxHintFor(text: string): string {
   const firstWord = (form: string) => form.trim().split(' ')[0] ?? '';
   const word = firstWord(text);
-  const similar = conditionForms.filter(
+  const similarForms = conditionForms.filter(
     (form) => firstWord(form).replace(/s$/, '') === word.replace(/s$/, ''),
   );
-  if (similar.length > 0)
-    return `write ${similar.map((form) => `'${form}'`).join(' or ')}, optionally with 'within TIME' or 'for TIME'`;
+  if (similarForms.length > 0)
+    return `write ${similarForms.map((form) => `'${form}'`).join(' or ')}, optionally with 'within TIME' or 'for TIME'`;
   return `it must begin with one of ${[...new Set(conditionForms.map(firstWord))].join(', ')} (docs/reference/scenarios.md)`;
 }
 
@@ -67,7 +67,7 @@ const parsers: readonly (readonly [RegExp, ConditionParser])[] = [
     ([, namespace, selector = '', keyword, count, node], defaultNamespace) => ({
       is: 'pods',
       namespace: namespace ?? defaultNamespace,
-      selector: selectorOf(selector),
+      selector: expandSelector(selector),
       what: keyword === 'count' ? 'count' : 'ready',
       node,
       count: Number(count),
@@ -159,8 +159,8 @@ const parsers: readonly (readonly [RegExp, ConditionParser])[] = [
       is: 'policies',
       allow: keyword !== 'deny',
       isExclusive: keyword === 'allow only',
-      from: { namespace: fromNamespace ?? defaultNamespace, selector: selectorOf(from) },
-      to: { namespace: toNamespace ?? defaultNamespace, selector: selectorOf(to) },
+      from: { namespace: fromNamespace ?? defaultNamespace, selector: expandSelector(from) },
+      to: { namespace: toNamespace ?? defaultNamespace, selector: expandSelector(to) },
       port: Number(port),
     }),
   ],
@@ -199,7 +199,7 @@ const parsers: readonly (readonly [RegExp, ConditionParser])[] = [
 ];
 
 /** Expands a bare name such as `web` to the label selector `app=web`. */
-function selectorOf(text: string): string {
+function expandSelector(text: string): string {
   return /[=!()]/.test(text) ? text : `app=${text}`;
 }
 
@@ -224,11 +224,11 @@ export interface ParsedCondition {
  * Returns undefined if no form matches.
  */
 export function parseCondition(text: string, defaultNamespace = 'default'): ParsedCondition | undefined {
-  const [, conditionText = '', within, forText] =
+  const [, conditionText = '', withinText, forText] =
     /^(.*?)(?:\s+within\s+(\S+))?(?:\s+for\s+(\S+))?$/.exec(text.trim().replaceAll(/\s+/g, ' ')) ?? [];
-  const withinMs = within === undefined ? undefined : parseDuration(within);
+  const withinMs = withinText === undefined ? undefined : parseDuration(withinText);
   const forMs = forText === undefined ? undefined : parseDuration(forText);
-  if ((within !== undefined && withinMs === undefined) || (forText !== undefined && forMs === undefined))
+  if ((withinText !== undefined && withinMs === undefined) || (forText !== undefined && forMs === undefined))
     return undefined;
   for (const [form, parse] of parsers) {
     const match = form.exec(conditionText);

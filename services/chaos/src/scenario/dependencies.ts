@@ -12,7 +12,7 @@ import type { ComponentCalls } from '../component-calls.js';
 import type { LiveVerdict } from '../verdict/live-verdict.js';
 import type { ObjectName } from './scenario.js';
 
-const triesMax = 20;
+const attemptsMax = 20;
 const retryDelayMs = 500;
 
 /** The engine's methods that scenarios use. */
@@ -33,11 +33,11 @@ export interface ScenarioDependencies {
    * Sends a test write to the given etcd member only. Resolves with undefined if the write was acknowledged,
    * or else with the error.
    */
-  readonly writeThrough: (member: string) => Promise<string | undefined>;
+  readonly probeWriteVia: (member: string) => Promise<string | undefined>;
   /** Sends one GET. Resolves with the error, or with undefined on success. */
   readonly httpGet: (target: { host: string; port: number; path: string }) => Promise<string | undefined>;
   /** Resolves with the reason why a component does not respond, or with undefined if it does. */
-  readonly silence: (name: string) => Promise<string | undefined>;
+  readonly pingComponent: (name: string) => Promise<string | undefined>;
   /** Returns the components that are not ready. */
   readonly unreadyComponents: () => Promise<readonly string[]>;
   readonly calls: Pick<ComponentCalls, 'componentNames' | 'call'>;
@@ -49,10 +49,10 @@ export interface ScenarioDependencies {
 export class StepFailure extends Error {
   override readonly name = 'StepFailure';
   /** For a failed `expect` or `wait` step: the state that was last observed. */
-  readonly saw: string;
+  readonly observedState: string;
   constructor(message: string, saw = message) {
     super(message);
-    this.saw = saw;
+    this.observedState = saw;
   }
 }
 
@@ -80,7 +80,7 @@ export async function withRetry<T>(
       return await work();
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
-      if (!isRetryable(error) || attempt >= triesMax) throw error;
+      if (!isRetryable(error) || attempt >= attemptsMax) throw error;
     }
     await world.timers.sleep(retryDelayMs);
   }

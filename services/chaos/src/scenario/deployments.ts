@@ -25,17 +25,17 @@ export async function checkDeployment(
   const desiredReplicas = spec?.replicas ?? 1;
   const { observedGeneration, replicas = 0, updatedReplicas = 0, availableReplicas = 0 } = status ?? {};
   if (desiredReplicas < replicasMin)
-    return { holds: false, saw: `${name} is scaled to ${desiredReplicas}, but needs at least ${replicasMin}` };
+    return { holds: false, observation: `${name} is scaled to ${desiredReplicas}, but needs at least ${replicasMin}` };
   if (
     image !== undefined &&
     !spec?.template.spec?.containers.some((container) => runsImage(container, image))
   )
-    return { holds: false, saw: `${name} does not run the image ${image} with its default command` };
+    return { holds: false, observation: `${name} does not run the image ${image} with its default command` };
   if (observedGeneration !== metadata.generation)
-    return { holds: false, saw: `the latest change to ${name} is not reconciled yet` };
+    return { holds: false, observation: `the latest change to ${name} is not reconciled yet` };
   return {
     holds: isDeploymentSettled(deployment),
-    saw: `pods of ${name}: ${desiredReplicas} desired, ${replicas} total, ${updatedReplicas} up to date, ${availableReplicas} available`,
+    observation: `pods of ${name}: ${desiredReplicas} desired, ${replicas} total, ${updatedReplicas} up to date, ${availableReplicas} available`,
   };
 }
 
@@ -73,7 +73,7 @@ export async function checkVariable(
   const holds = values.some((value) => value !== undefined && new RegExp(`^(?:${pattern})$`).test(value));
   return {
     holds,
-    saw: `${variable} ${holds ? 'has the expected value' : 'has a different value, is not set, or comes from a Secret'}`,
+    observation: `${variable} ${holds ? 'has the expected value' : 'has a different value, is not set, or comes from a Secret'}`,
   };
 }
 
@@ -86,5 +86,5 @@ export async function checkServiceSelector(
   const labels = deployment.spec?.template.metadata?.labels ?? {};
   const selector = Object.entries(spec?.selector ?? {});
   const holds = selector.length > 0 && selector.every(([key, value]) => labels[key] === value);
-  return { holds, saw: `Service ${service} ${holds ? 'selects' : 'does not select'} new pods of ${name}` };
+  return { holds, observation: `Service ${service} ${holds ? 'selects' : 'does not select'} new pods of ${name}` };
 }

@@ -42,7 +42,7 @@ export async function evaluate(condition: Condition, context: EvaluationContext)
     return await checkCondition(condition, context);
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return { holds: false, saw: `the apiserver returned: ${error.message}` };
+    return { holds: false, observation: `the apiserver returned: ${error.message}` };
   }
 }
 
@@ -100,10 +100,10 @@ async function checkApi(condition: Condition & { is: 'api' }, client: Client): P
   const { namespace, serves } = condition;
   try {
     await client.for(kindInfoOf(condition)).list({ namespace });
-    return { holds: serves, saw: 'the list request succeeded' };
+    return { holds: serves, observation: 'the list request succeeded' };
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== 429) throw error;
-    return { holds: !serves, saw: `429: ${error.message}` };
+    return { holds: !serves, observation: `429: ${error.message}` };
   }
 }
 
@@ -114,10 +114,10 @@ function checkHits(
   if (fault?.hits === undefined)
     return {
       holds: false,
-      saw: 'hits are counted only if the last fault is of the kind api, podPartition or podDelay',
+      observation: 'hits are counted only if the last fault is of the kind api, podPartition or podDelay',
       isFinal: true,
     };
-  return { holds: satisfiesComparison(fault.hits, comparison, value), saw: `hits of ${fault.id}: ${fault.hits}` };
+  return { holds: satisfiesComparison(fault.hits, comparison, value), observation: `hits of ${fault.id}: ${fault.hits}` };
 }
 
 async function checkReady({ unreadyComponents, client }: EvaluationContext): Promise<ConditionResult> {
@@ -127,7 +127,7 @@ async function checkReady({ unreadyComponents, client }: EvaluationContext): Pro
     ...unreadyComponentNames,
     ...items.filter((candidate) => !isNodeReady(candidate)).map(({ metadata }) => metadata.name),
   ];
-  return { holds: unreadyNames.length === 0, saw: unreadyNames.length === 0 ? 'all ready' : `not ready: ${unreadyNames.join(', ')}` };
+  return { holds: unreadyNames.length === 0, observation: unreadyNames.length === 0 ? 'all ready' : `not ready: ${unreadyNames.join(', ')}` };
 }
 
 function checkLeader(
@@ -135,11 +135,11 @@ function checkLeader(
   { leader: findLeader, leaderBeforeFault }: EvaluationContext,
 ): ConditionResult {
   const currentLeader = findLeader();
-  const saw = currentLeader === undefined ? 'there is no leader' : `${currentLeader} is the leader`;
-  if (what === 'is absent') return { holds: currentLeader === undefined, saw };
+  const observation = currentLeader === undefined ? 'there is no leader' : `${currentLeader} is the leader`;
+  if (what === 'is absent') return { holds: currentLeader === undefined, observation };
   const previousLeaderText = leaderBeforeFault === undefined ? '' : `; the previous leader was ${leaderBeforeFault}`;
   const holds = currentLeader !== undefined && (currentLeader === leaderBeforeFault) === (what === 'stays');
-  return { holds, saw: `${saw}${previousLeaderText}` };
+  return { holds, observation: `${observation}${previousLeaderText}` };
 }
 
 async function checkWrites(
@@ -151,21 +151,21 @@ async function checkWrites(
   if (through !== undefined) {
     const member = through === 'former leader' ? context.leaderBeforeFault : through;
     if (member === undefined)
-      return { holds: false, saw: 'there was no leader at the time of the last fault' };
-    const failure = await context.writeThrough(member);
-    const saw =
+      return { holds: false, observation: 'there was no leader at the time of the last fault' };
+    const failure = await context.probeWriteVia(member);
+    const observation =
       failure === undefined
         ? `a write through ${member} was acknowledged`
         : `a write through ${member} failed: ${failure}`;
-    return { holds: (failure === undefined) === expectsWrites, saw };
+    return { holds: (failure === undefined) === expectsWrites, observation };
   }
   const nowMs = context.nowMs();
   const fromMs = Math.max(context.sinceMs, nowMs - writeWindowMs);
-  const wrote = context.wroteAfter(fromMs);
+  const hasAcknowledgedWrite = context.wroteAfter(fromMs);
   // At the beginning, the period is too short to conclude that no writes succeed.
   const hasFullWindow = nowMs - context.sinceMs >= writeWindowMs;
-  const saw = `${wrote ? 'a' : 'no'} write sent in the last ${Math.round(nowMs - fromMs)} ms was acknowledged`;
-  return { holds: expectsWrites ? wrote : !wrote && hasFullWindow, saw };
+  const saw = `${hasAcknowledgedWrite ? 'a' : 'no'} write sent in the last ${Math.round(nowMs - fromMs)} ms was acknowledged`;
+  return { holds: expectsWrites ? hasAcknowledgedWrite : !hasAcknowledgedWrite && hasFullWindow, observation: saw };
 }
 
 export async function checkPods(
@@ -182,7 +182,7 @@ export async function checkPods(
   const podTexts = items.map((pod) => describePod(pod));
   return {
     holds: matchingPods.length === count,
-    saw: `${formatCount(matchingPods.length, what === 'ready' ? 'ready pod' : 'pod')}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
+    observation: `${formatCount(matchingPods.length, what === 'ready' ? 'ready pod' : 'pod')}${podTexts.length === 0 ? '' : ` (${podTexts.join(', ')})`}`,
   };
 }
 
@@ -197,7 +197,7 @@ function describePod(pod: Pod): string {
 async function checkNode(name: string, expectsReady: boolean, client: Client): Promise<ConditionResult> {
   const node = await client.for<Node>(nodeKind).get(undefined, name);
   const nodeIsReady = isNodeReady(node);
-  return { holds: nodeIsReady === expectsReady, saw: `${name} is ${nodeIsReady ? 'Ready' : 'NotReady'}` };
+  return { holds: nodeIsReady === expectsReady, observation: `${name} is ${nodeIsReady ? 'Ready' : 'NotReady'}` };
 }
 
 async function checkNodes({ taint }: Condition & { is: 'nodes' }, client: Client): Promise<ConditionResult> {
@@ -210,16 +210,16 @@ async function checkNodes({ taint }: Condition & { is: 'nodes' }, client: Client
   const nodeNames = failingNodes.map(({ metadata }) => metadata.name).join(', ') || 'none';
   return {
     holds: failingNodes.length === 0,
-    saw: `${taint === undefined ? 'cordoned' : 'without the taint'}: ${nodeNames}`,
+    observation: `${taint === undefined ? 'cordoned' : 'without the taint'}: ${nodeNames}`,
   };
 }
 
 async function checkComponent(
   { name, answers }: Condition & { is: 'component' },
-  { silence }: EvaluationContext,
+  { pingComponent }: EvaluationContext,
 ): Promise<ConditionResult> {
-  const details = await silence(name);
-  return { holds: (details === undefined) === answers, saw: details ?? `${name} responds` };
+  const details = await pingComponent(name);
+  return { holds: (details === undefined) === answers, observation: details ?? `${name} responds` };
 }
 
 function checkVerdict(state: string, report: VerdictReport): ConditionResult {
@@ -233,8 +233,8 @@ function checkVerdict(state: string, report: VerdictReport): ConditionResult {
     controllers.converged ? [] : [`waiting for ${controllers.waitingFor.join('; ')}`],
     services.requests === 0 ? [services.skipped ?? 'no request has succeeded yet'] : [],
   ].flat();
-  const saw = `${report.state}${details.length === 0 ? '' : ` (${details.join('; ')})`}`;
-  return { holds: report.state === state, saw, isFinal: report.state === 'violated' };
+  const observation = `${report.state}${details.length === 0 ? '' : ` (${details.join('; ')})`}`;
+  return { holds: report.state === state, observation, isFinal: report.state === 'violated' };
 }
 
 const metricReaders: Readonly<Record<Metric, (report: FailoverReport) => number | null>> = {
@@ -266,20 +266,20 @@ export function checkReport(
   fault: FaultRecord | undefined,
 ): ConditionResult {
   if (fault === undefined)
-    return { holds: false, saw: 'no fault was injected before this step', isFinal: true };
+    return { holds: false, observation: 'no fault was injected before this step', isFinal: true };
   if (fault.report === undefined) {
     const details = fault.state === 'healed' ? 'has no report yet' : `is ${fault.state}`;
-    return { holds: false, saw: `${fault.text} ${details}` };
+    return { holds: false, observation: `${fault.text} ${details}` };
   }
   const { metric, comparison, value: threshold } = condition;
   const value = metricReaders[metric](fault.report);
   if (value === null) {
     const details = fault.report.text.join('; ');
-    return { holds: false, saw: `${metric} is unknown (${details})`, isFinal: true };
+    return { holds: false, observation: `${metric} is unknown (${details})`, isFinal: true };
   }
   const holds = satisfiesComparison(value, comparison, threshold);
   const subject = metricSubjects[metric] ?? '';
-  return { holds, saw: `${metric} was ${describeMetric(metric, value)}${subject}`, isFinal: true };
+  return { holds, observation: `${metric} was ${describeMetric(metric, value)}${subject}`, isFinal: true };
 }
 
 async function checkObject(
@@ -294,10 +294,10 @@ export function checkField(
   object: KubeObject | undefined,
 ): ConditionResult {
   const what = `${name.kind.kind} ${name.name}`;
-  if (object === undefined) return { holds: test.is === 'absent', saw: `${what} does not exist` };
+  if (object === undefined) return { holds: test.is === 'absent', observation: `${what} does not exist` };
   const values = parseJsonPath(path)?.(object) ?? [];
-  const saw = `${path} of ${what} is ${values.length === 0 ? 'absent' : values.map(textOf).join(', ')}`;
-  return { holds: passesFieldTest(test, values), saw };
+  const observation = `${path} of ${what} is ${values.length === 0 ? 'absent' : values.map(textOf).join(', ')}`;
+  return { holds: passesFieldTest(test, values), observation };
 }
 
 function passesFieldTest(test: FieldTest, values: readonly unknown[]): boolean {

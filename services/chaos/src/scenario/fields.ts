@@ -7,7 +7,7 @@ export function fieldOf(node: YamlNode, name: string): YamlNode | undefined {
   return node.is === 'map' ? node.fields.get(name)?.node : undefined;
 }
 
-export function textOf(map: YamlMap, field: string): string | undefined {
+export function readString(map: YamlMap, field: string): string | undefined {
   const node = fieldOf(map, field);
   const value = node && toPlainValue(node);
   if (value === undefined || value === null) return undefined;
@@ -46,7 +46,7 @@ export function requireItems(map: YamlMap, field: string, itemsMax: number): rea
 }
 
 export function requireString(map: YamlMap, field: string): string {
-  const text = textOf(map, field);
+  const text = readString(map, field);
   if (text === undefined || text === '') throw errorAt(map, `the field ${field} is missing`);
   return text;
 }

@@ -27,7 +27,7 @@ export class IncidentReporter {
   }
 
   /** Records a step that has passed, if the step has a role in the incident. */
-  async recordPassedStep(step: Step, startedMs: number, observation: string): Promise<void> {
+  async recordPassedStep(step: Step, startedAtMs: number, observation: string): Promise<void> {
     if (step.incident === undefined) return;
     const { role, text } = step.incident;
     const openSymptom = this.#undoLog.entries.find((entry) => entry.is === 'symptom');
@@ -36,7 +36,7 @@ export class IncidentReporter {
     const subject: Subject = isOutcome
       ? (openSymptom?.subject ?? subjectOf(step))
       : `scenario/line/${step.line}`;
-    this.#lastStepAtMs = Math.max(this.#lastStepAtMs + 1, role === 'change' ? startedMs : this.#tracer.nowMs());
+    this.#lastStepAtMs = Math.max(this.#lastStepAtMs + 1, role === 'change' ? startedAtMs : this.#tracer.nowMs());
     if (role === 'symptom') await this.#undoLog.add({ is: 'symptom', subject });
     this.#tracer.recordStep({
       kind,

@@ -23,7 +23,7 @@ export class Labs {
     const labs: LabSummary[] = [];
     // One at a time: parsing all labs in one turn of the event loop would delay other requests and pings.
     for (const name of await this.#listNames()) {
-      const { title, goal, look, stage, steps } = await this.#scenario(name);
+      const { title, goal, look, stage, steps } = await this.#readScenario(name);
       const stepTexts = steps.map(({ text }) => text);
       labs.push({ name, title, goal, look, ...stage, steps: stepTexts, outline: steps.map(outlineOf) });
     }
@@ -32,10 +32,10 @@ export class Labs {
 
   /** Returns undefined if there is no such lab. */
   async read(name: string): Promise<Scenario | undefined> {
-    return (await this.#listNames()).includes(name) ? this.#scenario(name) : undefined;
+    return (await this.#listNames()).includes(name) ? this.#readScenario(name) : undefined;
   }
 
-  async #scenario(name: string): Promise<Scenario> {
+  async #readScenario(name: string): Promise<Scenario> {
     return (await readScenarioFile(this.#world.disk, `${this.#directory}/${name}/${labFileName}`)).scenario;
   }
 

@@ -1,13 +1,13 @@
 /** Parses the explanatory fields of a scenario: lessons, dashboard hints and incident roles. */
 import type { YamlMap } from '@kubelab/api';
 import type { Illustration } from '@kubelab/chaos';
-import { errorAt, fieldOf, rejectUnknownFields, requireString, textOf, readStringList } from './fields.js';
+import { errorAt, fieldOf, rejectUnknownFields, requireString, readString, readStringList } from './fields.js';
 import { incidentRoles, type Step } from './scenario.js';
 
-export const stageFields = ['show', 'highlight', 'view'];
+export const illustrationFields = ['show', 'highlight', 'view'];
 
-export function stageOf(map: YamlMap): Illustration {
-  const view = textOf(map, 'view');
+export function parseIllustration(map: YamlMap): Illustration {
+  const view = readString(map, 'view');
   if (view !== undefined && !/^\/(\w[\w/-]*)?$/.test(view))
     throw errorAt(map, `view must be a path like /raft, not '${view}'`);
   return {
@@ -21,8 +21,8 @@ export function parseLesson(step: YamlMap): Pick<Step, 'lesson'> {
   const node = fieldOf(step, 'lesson');
   if (node === undefined) return {};
   if (node.is !== 'map') throw errorAt(step, 'lesson must be a map with explain, ask and answer');
-  rejectUnknownFields(node, ['explain', 'ask', 'answer', 'look', ...stageFields], 'a lesson');
-  const [explain, ask, answer] = ['explain', 'ask', 'answer'].map((field) => textOf(node, field));
+  rejectUnknownFields(node, ['explain', 'ask', 'answer', 'look', ...illustrationFields], 'a lesson');
+  const [explain, ask, answer] = ['explain', 'ask', 'answer'].map((field) => readString(node, field));
   if (explain === undefined) throw errorAt(node, 'lesson: the field explain is missing');
   return {
     lesson: {
@@ -30,7 +30,7 @@ export function parseLesson(step: YamlMap): Pick<Step, 'lesson'> {
       ...(ask !== undefined && { ask }),
       ...(answer !== undefined && { answer }),
       ...(node.fields.has('look') && { look: readStringList(node, 'look') }),
-      ...stageOf(node),
+      ...parseIllustration(node),
     },
   };
 }

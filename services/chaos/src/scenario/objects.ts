@@ -15,7 +15,7 @@ import type { ObjectName } from './scenario.js';
 /**
  * Other clients may add keys to these maps, so undoing a patch removes only the keys that the patch added.
  */
-const sharedMaps = ['labels', 'annotations', 'data', 'binaryData', 'nodeSelector'];
+const sharedMapFields = ['labels', 'annotations', 'data', 'binaryData', 'nodeSelector'];
 const fieldManager = 'kubelab-scenario';
 
 /** Asks the scenario's user for permissions. Rejects with StepFailure. */
@@ -38,7 +38,7 @@ export class ObjectWriter {
     const { client, world } = this.#dependencies;
     const target = objectNameOf(object);
     const kindClient = client.for<KubeObject>(kindInfoOf(target));
-    const send = () => applyManifest(kindClient, target, object, { fieldManager });
+    const sendManifest = () => applyManifest(kindClient, target, object, { fieldManager });
     // A `lentObject` is an object that is written with a temporary grant.
     const writeObject = async (entryType: 'object' | 'lentObject') => {
       const isRetryable = entryType === 'object' ? isTransient : isRetryableAfterGrant;
@@ -53,12 +53,12 @@ export class ObjectWriter {
           );
         // An existing object is updated but not added to the undo log, so that the cleanup never deletes a
         // user's object.
-        await withRetry(world, send, isRetryable);
+        await withRetry(world, sendManifest, isRetryable);
         return;
       }
       await this.#undoLog.add({ is: entryType, target });
       try {
-        const { metadata } = await withRetry(world, send, isRetryable);
+        const { metadata } = await withRetry(world, sendManifest, isRetryable);
         await this.#undoLog.add({ is: entryType, target, uid: metadata.uid });
       } catch (error) {
         if (error instanceof ApiError && !isTransient(error)) await this.#undoLog.remove({ is: entryType, target });
@@ -128,7 +128,7 @@ function invertMergePatch(mergePatch: unknown, originalObject: unknown): unknown
   return Object.fromEntries(
     Object.entries(mergePatch).map(([key, value]) => [
       key,
-      invertMergePatch(value, originalObject[key] ?? (sharedMaps.includes(key) ? {} : undefined)),
+      invertMergePatch(value, originalObject[key] ?? (sharedMapFields.includes(key) ? {} : undefined)),
     ]),
   );
 }

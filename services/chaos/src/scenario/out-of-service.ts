@@ -1,8 +1,8 @@
 import { type Node, nodeKind } from '@kubelab/api';
 import { type Client, isConflict } from '@kubelab/client';
 
-const taint = { key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown', effect: 'NoExecute' };
-const triesMax = 10;
+const outOfServiceTaint = { key: 'node.kubernetes.io/out-of-service', value: 'nodeshutdown', effect: 'NoExecute' };
+const attemptsMax = 10;
 
 /** Sets or removes the taint by which an administrator confirms that a node is off. Rejects with ApiError. */
 export async function setOutOfService(client: Client, nodeName: string, isOutOfService: boolean): Promise<void> {
@@ -10,8 +10,8 @@ export async function setOutOfService(client: Client, nodeName: string, isOutOfS
   for (let attempt = 1; ; attempt += 1) {
     const { metadata, spec } = await nodeClient.get(undefined, nodeName);
     const taints = [
-      ...(spec?.taints ?? []).filter(({ key }) => key !== taint.key),
-      ...(isOutOfService ? [taint] : []),
+      ...(spec?.taints ?? []).filter(({ key }) => key !== outOfServiceTaint.key),
+      ...(isOutOfService ? [outOfServiceTaint] : []),
     ];
     try {
       await nodeClient.patch({ name: nodeName }, 'merge', {
@@ -20,7 +20,7 @@ export async function setOutOfService(client: Client, nodeName: string, isOutOfS
       });
       return;
     } catch (error) {
-      if (!isConflict(error) || attempt === triesMax) throw error;
+      if (!isConflict(error) || attempt === attemptsMax) throw error;
     }
   }
 }

@@ -3,7 +3,7 @@ import { describeFault, type Fault, formatDuration, type StepOutline } from '@ku
 import { describeCondition, formatCount, describeObject } from './condition-clause.js';
 import type { Step, StoreAction } from './scenario.js';
 
-const storeActions: Readonly<Record<StoreAction['action'], string>> = {
+const storeActionPhrases: Readonly<Record<StoreAction['action'], string>> = {
   compact: 'compacts the etcd history',
   defragment: 'defragments each etcd member',
   disarm: 'clears the etcd alarm',
@@ -41,7 +41,7 @@ function actionPhrase(step: Step): string {
     case 'rewrite':
       return `rewrites ${describeObject(step.target)} ${step.untilFull ? 'until etcd is full' : formatCount(step.times, 'time')}`;
     case 'store':
-      return storeActions[step.request.action];
+      return storeActionPhrases[step.request.action];
     case 'fault':
       return faultPhrase(step.fault);
     case 'heal':

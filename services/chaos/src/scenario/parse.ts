@@ -8,13 +8,13 @@ import {
   parseManifests,
   type YamlMap,
   type YamlNode,
-  yamlNodes,
+  parseYamlNodes,
 } from '@kubelab/api';
 import { describeFault, FaultError, formatDuration, parseDuration } from '@kubelab/chaos';
 import { UserFileError } from '@kubelab/world';
 import { syntaxHintFor, isValidRegExp, parseCondition } from './condition.js';
-import { readChoice, errorAt, fieldOf, requireItems, rejectUnknownFields, textOf, readStringList } from './fields.js';
-import { parseIncident, parseLesson, stageFields, stageOf } from './lesson.js';
+import { readChoice, errorAt, fieldOf, requireItems, rejectUnknownFields, readString, readStringList } from './fields.js';
+import { parseIncident, parseLesson, illustrationFields, parseIllustration } from './lesson.js';
 import { needsVerdict } from './needs.js';
 import {
   type Condition,
@@ -62,7 +62,7 @@ const extraFields: Readonly<Partial<Record<StepKind, readonly string[]>>> = {
   delete: ['namespace'],
   certificate: ['namespace'],
 };
-export const scenarioFields = ['title', 'goal', 'look', 'steps', 'verdict', 'tab', ...stageFields];
+export const scenarioFields = ['title', 'goal', 'look', 'steps', 'verdict', 'tab', ...illustrationFields];
 /** The fields of a failover test. The CLI processes these fields, with the user's own permissions. */
 export const failoverFields = [
   'strict',
@@ -105,7 +105,7 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
     [...scenarioFields, ...(options.isFailoverTest ? failoverFields : [])],
     'a scenario',
   );
-  const parser = new StepParser(files, { namespace: textOf(root, 'namespace'), ...options });
+  const parser = new StepParser(files, { namespace: readString(root, 'namespace'), ...options });
   const steps = requireItems(root, 'steps', stepsMax).map((step) => parser.parseStep(step));
   const verdictStep = steps.find((step) => step.do === 'expect' && needsVerdict(step.expectation.condition));
   const usesVerdict = clientField === undefined || verdictStep !== undefined;
@@ -113,10 +113,10 @@ export function parseScenario(text: string, files: ScenarioFiles = {}, options: 
   if (!hasVerdict && verdictStep !== undefined)
     throw errorAt(verdictStep, "this condition needs the live verdict; remove 'verdict: false'");
   return {
-    title: textOf(root, 'title') ?? 'a scenario',
-    goal: textOf(root, 'goal') ?? '',
+    title: readString(root, 'title') ?? 'a scenario',
+    goal: readString(root, 'goal') ?? '',
     look: readStringList(root, 'look'),
-    stage: stageOf(root),
+    stage: parseIllustration(root),
     hasVerdict,
     hasClient: clientField !== undefined,
     runsInTab: readChoice(root, 'tab', [true, false]),
@@ -157,7 +157,7 @@ export function parseRootMap(text: string): YamlMap {
 
 function parseDocuments(text: string): YamlNode[] {
   try {
-    return yamlNodes(text);
+    return parseYamlNodes(text);
   } catch (error) {
     throw error instanceof UserFileError ? new ScenarioError(error.line, error.reason) : error;
   }
@@ -211,14 +211,14 @@ export class StepParser {
       case 'patch':
         return this.#parsePatch(value, valueNode);
       case 'delete': {
-        const namespace = textOf(node, 'namespace');
+        const namespace = readString(node, 'namespace');
         const targets = this.#toArray(value).map((name) => this.#parseObjectName(name, namespace, valueNode));
         return { do: kind, targets, text: `delete ${this.#toArray(value).join(', ')}` };
       }
       case 'rewrite':
         return this.#parseRewrite(value, valueNode);
       case 'store':
-        return storeStep(String(value), valueNode);
+        return parseStoreStep(String(value), valueNode);
       case 'certificate':
         return this.#parseCertificate(String(value), node);
       case 'fault':
@@ -293,7 +293,7 @@ export class StepParser {
 
   #parseCertificate(service: string, node: YamlMap) {
     if (!/^[a-z0-9][-a-z0-9]*$/.test(service)) throw errorAt(node, 'certificate needs the name of a Service');
-    const target = this.#parseObjectName(`secret/${service}-tls`, textOf(node, 'namespace'), node);
+    const target = this.#parseObjectName(`secret/${service}-tls`, readString(node, 'namespace'), node);
     return {
       do: 'certificate' as const,
       service,
@@ -303,7 +303,7 @@ export class StepParser {
   }
 
   #parseFault(node: YamlMap, valueNode: YamlNode) {
-    const faultName = textOf(node, 'as');
+    const faultName = readString(node, 'as');
     if (faultName !== undefined) this.#faultNames.add(faultName);
     try {
       const fault = parseFaultNode(valueNode);
@@ -320,18 +320,18 @@ export class StepParser {
     value: unknown,
     valueNode: YamlNode,
   ): { expectation: Expectation; text: string } {
-    const withinDefault = kind === 'wait' ? waitMsDefault : 0;
+    const defaultWithinMs = kind === 'wait' ? waitMsDefault : 0;
     if (typeof value === 'string') {
       const parsedCondition = parseCondition(value, this.#namespace);
       if (parsedCondition === undefined)
         throw errorAt(valueNode, `'${value}' is not a condition; ${syntaxHintFor(value)}`);
       const { condition, forMs = 0 } = parsedCondition;
-      const defaultMs = Math.max(withinDefault, withinMsDefaults[condition.is] ?? 0);
+      const defaultMs = Math.max(defaultWithinMs, withinMsDefaults[condition.is] ?? 0);
       const withinMs = parsedCondition.withinMs ?? defaultMs;
       return { expectation: { condition, withinMs, forMs }, text: value };
     }
     if (valueNode.is !== 'map' || !isObject(value)) throw errorAt(valueNode, `${kind} needs a condition`);
-    return this.#parseFieldExpectation(kind, value, valueNode, withinDefault);
+    return this.#parseFieldExpectation(kind, value, valueNode, defaultWithinMs);
   }
 
   /** Parses `{ object: deployment/web, path: ..., equals: 3, within: 5s }`. */
@@ -339,28 +339,28 @@ export class StepParser {
     kind: string,
     value: Readonly<Record<string, unknown>>,
     valueNode: YamlMap,
-    withinDefault: number,
+    defaultWithinMs: number,
   ) {
-    const tests = ['equals', 'matches', 'atLeast', 'atMost', 'absent'] as const;
+    const testNames = ['equals', 'matches', 'atLeast', 'atMost', 'absent'] as const;
     rejectUnknownFields(
       valueNode,
-      ['object', 'namespace', 'path', 'within', 'for', ...tests],
+      ['object', 'namespace', 'path', 'within', 'for', ...testNames],
       `${kind} of a field`,
     );
     const name = this.#parseObjectName(value.object, value.namespace, valueNode);
     const path = String(value.path ?? '').replace(/^\{(.*)\}$/, '$1');
     if (path === '' || parseJsonPath(path) === undefined)
       throw errorAt(valueNode, `path must be a JSONPath like .status.readyReplicas, not '${path}'`);
-    const presentTests = tests.filter((key) => value[key] !== undefined);
+    const presentTests = testNames.filter((key) => value[key] !== undefined);
     const [testName] = presentTests;
     if (testName === undefined || presentTests.length > 1)
-      throw errorAt(valueNode, `the condition needs exactly one of ${tests.join(', ')}`);
+      throw errorAt(valueNode, `the condition needs exactly one of ${testNames.join(', ')}`);
     const test = this.#parseFieldTest(testName, value[testName], valueNode);
     const condition = { is: 'object' as const, name, path, test };
-    const withinMs = this.#parseDuration(value.within, withinDefault, valueNode);
+    const withinMs = this.#parseDuration(value.within, defaultWithinMs, valueNode);
     const forMs = this.#parseDuration(value.for, 0, valueNode);
-    const within = value.within === undefined ? '' : ` within ${String(value.within)}`;
-    const text = `${String(value.object)} ${path} ${testName} ${testName === 'absent' ? '' : String(value[testName])}${within}`;
+    const withinText = value.within === undefined ? '' : ` within ${String(value.within)}`;
+    const text = `${String(value.object)} ${path} ${testName} ${testName === 'absent' ? '' : String(value[testName])}${withinText}`;
     return { expectation: { condition, withinMs, forMs }, text };
   }
 
@@ -442,7 +442,7 @@ export class StepParser {
   }
 }
 
-function storeStep(value: string, valueNode: YamlNode) {
+function parseStoreStep(value: string, valueNode: YamlNode) {
   const commonFields = { do: 'store' as const, text: `store: ${value}` };
   const action = (['compact', 'defragment', 'disarm'] as const).find((known) => known === value);
   if (action !== undefined) return { ...commonFields, request: { action } };

@@ -25,7 +25,7 @@ const applyVerbs = ['create', 'patch', 'delete'];
  * Returns the user on whose behalf an RPC is made. Only dashboard-0 may act for another user, because
  * dashboard-0 already has the permission to impersonate.
  */
-export function userOf(peer: Identity, head: unknown): Identity {
+export function resolveActingUser(peer: Identity, head: unknown): Identity {
   const dashboardUser = peer.commonName === 'dashboard-0' && isRecord(head) ? head.as : undefined;
   if (!isRecord(dashboardUser) || !Array.isArray(dashboardUser.organizations)) return peer;
   return {

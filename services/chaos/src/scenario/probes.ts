@@ -18,7 +18,7 @@ export async function checkService(
   dependencies: ProbeDependencies,
 ): Promise<ConditionResult> {
   const failure = await probeService(dependencies, { namespace, name });
-  return { holds: (failure === undefined) === answers, saw: failure ?? `${name} responds through each node` };
+  return { holds: (failure === undefined) === answers, observation: failure ?? `${name} responds through each node` };
 }
 
 /** Evaluates the Ingress rules itself, because a cluster in a browser tab has no Ingress controller. */
@@ -40,7 +40,7 @@ export async function checkIngress(
           { namespace, name: backend.name },
           backend.port?.name || backend.port?.number,
         );
-  return { holds: failure === undefined, saw: failure ?? `${host} is routed to a Service that responds` };
+  return { holds: failure === undefined, observation: failure ?? `${host} is routed to a Service that responds` };
 }
 
 /** Sends a GET through each Ready node in parallel, by default to the first port. Returns the first error. */
@@ -83,7 +83,7 @@ export async function checkPodCopies(
   const nodesRunningPod = nodes.filter((_, index) => responses[index]?.runs);
   return {
     holds: failure === undefined && nodesRunningPod.length === count,
-    saw: failure ?? `${name} runs on ${nodesRunningPod.join(' and ') || 'no node'}`,
+    observation: failure ?? `${name} runs on ${nodesRunningPod.join(' and ') || 'no node'}`,
   };
 }
 

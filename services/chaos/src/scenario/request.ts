@@ -9,12 +9,12 @@ const scenarioLengthMax = 2 ** 20;
  * Returns the files that a caller has sent with a scenario. Throws WireError if the scenario and its files
  * are too large.
  */
-export function parseRequestFiles(scenario: string, files: unknown): ScenarioFiles {
+export function parseRequestFiles(scenarioText: string, files: unknown): ScenarioFiles {
   const fileEntries = Object.entries(isRecord(files) ? files : {}).map(
     ([name, text]) => [name, String(text)] as const,
   );
-  const size = scenario.length + fileEntries.reduce((sum, [, text]) => sum + text.length, 0);
-  if (size > scenarioLengthMax)
+  const totalLength = scenarioText.length + fileEntries.reduce((sum, [, text]) => sum + text.length, 0);
+  if (totalLength > scenarioLengthMax)
     throw new WireError(
       'invalidArgument',
       `a scenario and its files must not exceed ${scenarioLengthMax} characters`,

@@ -1,4 +1,4 @@
-import { type ScenarioEvent, type TemporaryGrant, violationOf } from '@kubelab/chaos';
+import { type ScenarioEvent, type TemporaryGrant, describeViolation } from '@kubelab/chaos';
 import { waitForAbort } from '@kubelab/world';
 import { CallerTasks } from './caller-tasks.js';
 import { isStepError, type ScenarioDependencies } from './dependencies.js';
@@ -6,12 +6,12 @@ import { IncidentReporter } from './incident.js';
 import { UndoLog } from './leftovers.js';
 import type { Scenario } from './scenario.js';
 import { pollIntervalMs, StepRunner } from './steps.js';
-import { undo } from './undo.js';
+import { undoChanges } from './undo.js';
 
 /** LiveVerdict.report() takes at most this long. */
 const reportTimeoutMs = 35_000;
 /** How long the first step waits at most for the live verdict's test clients to start. */
-const warmUpMs = 20_000;
+const warmUpTimeoutMs = 20_000;
 /**
  * After a run is cancelled, the user's requests that create a temporary RBAC grant may still be in flight for
  * this long.
@@ -63,12 +63,12 @@ export class ScenarioRun {
   async run(signal: AbortSignal): Promise<void> {
     const { verdict, world, tracer } = this.#dependencies;
     const { hasVerdict, hasClient, steps, title } = this.#scenario;
-    const wasOff = hasVerdict && verdict.status().state === 'off';
-    const startedMs = world.clock.monotonicMs();
+    const startsVerdict = hasVerdict && verdict.status().state === 'off';
+    const startedAtMs = world.clock.monotonicMs();
     let passedCount = 0;
     let failedCount = 0;
     const emitStep = (step: number, state: 'running' | 'passed' | 'failed', text: string, extraFields = {}) =>
-      this.#emit({ atMs: Math.round(world.clock.monotonicMs() - startedMs), step, state, text, ...extraFields });
+      this.#emit({ atMs: Math.round(world.clock.monotonicMs() - startedAtMs), step, state, text, ...extraFields });
     const runner = new StepRunner(this.#dependencies, title, this.#undoLog, (grant) =>
       this.#requestGrant(grant, signal, (id) =>
         emitStep(passedCount + 1, 'running', steps[passedCount]?.text ?? '', { loan: id }),
@@ -78,12 +78,12 @@ export class ScenarioRun {
     try {
       if (hasVerdict) {
         verdict.start();
-        await this.#warmUp(startedMs, signal);
+        await this.#waitForTestClients(startedAtMs, signal);
       }
       for (const [index, step] of steps.entries()) {
         const { lesson, text } = step;
         if (this.#isStepwise && lesson !== undefined) {
-          const atMs = Math.round(world.clock.monotonicMs() - startedMs);
+          const atMs = Math.round(world.clock.monotonicMs() - startedAtMs);
           this.#emit({ atMs, step: index + 1, state: 'waiting', text, lesson });
           await this.#waitForProceed(signal);
         }
@@ -91,7 +91,7 @@ export class ScenarioRun {
         try {
           const stepStartedAtMs = tracer.nowMs();
           if (hasClient) await runner.requireTargets(step);
-          const observation = await runner.take(step, signal);
+          const observation = await runner.run(step, signal);
           await incidentReporter.recordPassedStep(step, stepStartedAtMs, observation);
           passedCount += 1;
           emitStep(index + 1, 'passed', observation === '' ? step.text : `${step.text}: ${observation}`);
@@ -104,10 +104,10 @@ export class ScenarioRun {
         }
       }
     } finally {
-      const undoFailures = await undo(this.#dependencies, this.#undoLog);
+      const undoFailures = await undoChanges(this.#dependencies, this.#undoLog);
       if (hasVerdict || !hasClient) await this.#waitForReports(runner.faultIds);
       // stop() checks the last operations too, so a verdict that was started here covers the whole run.
-      const report = wasOff ? await verdict.stop() : verdict.status();
+      const report = startsVerdict ? await verdict.stop() : verdict.status();
       const cleanupStepNumber = this.#scenario.steps.length + 1;
       if (undoFailures.length > 0) {
         failedCount += 1;
@@ -115,7 +115,7 @@ export class ScenarioRun {
       }
       if (hasVerdict && report.state === 'violated' && !this.#expectsViolation()) {
         failedCount += 1;
-        emitStep(cleanupStepNumber, 'failed', `the verdict: ${violationOf(report) ?? 'violated'}`);
+        emitStep(cleanupStepNumber, 'failed', `the verdict: ${describeViolation(report) ?? 'violated'}`);
       }
       const faults = runner.faultIds.flatMap((id) => this.#dependencies.engine.find(id) ?? []);
       this.#emit({ done: true, passed: passedCount, failed: failedCount, faults, verdict: report });
@@ -154,12 +154,12 @@ export class ScenarioRun {
     await Promise.race([resumed, waitForAbort(signal)]);
   }
 
-  async #warmUp(startedMs: number, signal: AbortSignal): Promise<void> {
+  async #waitForTestClients(startedAtMs: number, signal: AbortSignal): Promise<void> {
     const { verdict, world } = this.#dependencies;
-    const deadlineMs = startedMs + warmUpMs;
+    const deadlineMs = startedAtMs + warmUpTimeoutMs;
     const areClientsRunning = () => {
       const { requests, skipped } = verdict.status().services;
-      return verdict.wroteAfter(startedMs) && (requests > 0 || skipped !== undefined);
+      return verdict.wroteAfter(startedAtMs) && (requests > 0 || skipped !== undefined);
     };
     while (!areClientsRunning() && world.clock.monotonicMs() < deadlineMs && !signal.aborted)
       await world.timers.sleep(pollIntervalMs);

@@ -219,7 +219,7 @@ export type FieldTest =
 export interface ConditionResult {
   readonly holds: boolean;
   /** A description of what was observed. */
-  readonly saw: string;
+  readonly observation: string;
   /** The result will not change anymore. */
   readonly isFinal?: boolean;
 }

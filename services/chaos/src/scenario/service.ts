@@ -9,11 +9,11 @@ import { Labs } from './labs.js';
 import { UndoLog } from './leftovers.js';
 import { componentsMissingFor } from './needs.js';
 import { parseScenario } from './parse.js';
-import { permissionsForStep, requirePermissions, userOf } from './permissions.js';
+import { permissionsForStep, requirePermissions, resolveActingUser } from './permissions.js';
 import { parseRequestFiles, rethrowAsInvalidArgument } from './request.js';
 import { lateGrantMs, ScenarioRun } from './run.js';
 import type { Scenario } from './scenario.js';
-import { describeUndoEntry, undo } from './undo.js';
+import { describeUndoEntry, undoChanges } from './undo.js';
 
 interface ServiceDependencies {
   readonly world: World;
@@ -21,20 +21,20 @@ interface ServiceDependencies {
   readonly labsDirectory: string;
   readonly dataDirectory: string;
   /** Opens the cluster connections that the steps use. The caller must close them. */
-  readonly surroundings: () => { readonly dependencies: ScenarioDependencies; close(): Promise<void> };
+  readonly connect: () => { readonly dependencies: ScenarioDependencies; close(): Promise<void> };
 }
 
 /**
  * Serves the scenario and lab RPCs of chaos-0. Runs one scenario at a time. If a crash or an outage
  * interrupted the last scenario's cleanup, the cleanup is retried in the background.
  */
-export class Scenarios {
+export class ScenarioService {
   readonly #dependencies: ServiceDependencies;
   readonly #labs: Labs;
   readonly #undoLog: UndoLog;
   readonly #undoLogLoaded: Promise<void>;
   #currentRun: ScenarioRun | undefined;
-  #timer: Timer | undefined;
+  #undoTimer: Timer | undefined;
   #loadError: string | undefined;
   #isStopped = false;
 
@@ -45,7 +45,7 @@ export class Scenarios {
     this.#labs = new Labs(world, dependencies.labsDirectory);
     this.#undoLog = new UndoLog({ disk: world.disk, path });
     this.#undoLogLoaded = this.#undoLog.load().then(
-      () => this.#undoLater(),
+      () => this.#scheduleUndo(),
       (error: unknown) => {
         log.error({ path, error }, 'the last scenario cannot be undone');
         this.#loadError = `${path} cannot be read (${String(error)}); remove it, and restart chaos-0`;
@@ -70,19 +70,19 @@ export class Scenarios {
         },
       },
       stream: {
-        [liveMethods.run]: (stream, { head }, { peer }) => this.#runScenario(stream, head, userOf(peer, head)),
+        [liveMethods.run]: (stream, { head }, { peer }) => this.#runScenario(stream, head, resolveActingUser(peer, head)),
       },
     };
   }
 
   stop(): void {
     this.#isStopped = true;
-    this.#timer?.cancel();
+    this.#undoTimer?.cancel();
   }
 
   async #runScenario(stream: WireStream, head: unknown, user: Identity): Promise<void> {
     const scenario = await readScenario(head, this.#labs);
-    const { dependencies, close } = this.#dependencies.surroundings();
+    const { dependencies, close } = this.#dependencies.connect();
     try {
       await requirePermissions(dependencies.client, user, () => scenario.steps.flatMap(permissionsForStep));
       await this.#undoLogLoaded;
@@ -93,7 +93,7 @@ export class Scenarios {
       this.#currentRun = new ScenarioRun(dependencies, scenario, emit, { stepwise, leftovers: this.#undoLog });
       await this.#currentRun.run(stream.signal).finally(() => {
         this.#currentRun = undefined;
-        this.#undoLater();
+        this.#scheduleUndo();
       });
     } finally {
       await close();
@@ -106,22 +106,22 @@ export class Scenarios {
       return `'${scenario.title}' needs ${missingNames}, which this cluster does not have; add components with 'kubelab add'`;
     if (this.#currentRun !== undefined)
       return `the scenario '${this.#currentRun.title}' is running: wait for it to finish`;
-    if (this.#timer === undefined) return this.#loadError;
+    if (this.#undoTimer === undefined) return this.#loadError;
     const pendingChanges = this.#undoLog.entries.map(describeUndoEntry).join(', ');
     return `chaos-0 is still undoing the last scenario (${pendingChanges}); if this persists, see 'kubelab logs chaos-0'`;
   }
 
-  #undoLater(): void {
-    const { world, log, surroundings } = this.#dependencies;
-    this.#timer = undefined;
+  #scheduleUndo(): void {
+    const { world, log, connect } = this.#dependencies;
+    this.#undoTimer = undefined;
     if (this.#isStopped || this.#undoLog.entries.length === 0) return;
-    this.#timer = world.timers.setTimeout(async () => {
-      const { dependencies, close } = surroundings();
-      const failures = await undo(dependencies, this.#undoLog)
+    this.#undoTimer = world.timers.setTimeout(async () => {
+      const { dependencies, close } = connect();
+      const failures = await undoChanges(dependencies, this.#undoLog)
         .finally(close)
         .catch((error: unknown) => [String(error)]);
       if (failures.length > 0) log.warn({ failures }, 'the last scenario was not completely undone');
-      this.#undoLater();
+      this.#scheduleUndo();
     }, lateGrantMs);
   }
 }

@@ -38,11 +38,11 @@ export class StepRunner {
   }
 
   /** Runs a step and returns what was observed, if anything. */
-  async take(step: Step, signal: AbortSignal): Promise<string> {
+  async run(step: Step, signal: AbortSignal): Promise<string> {
     if (signal.aborted) throw new StepFailure('interrupted');
     switch (step.do) {
       case 'apply':
-        for (const object of step.objects) await this.#writer.apply(this.#certificates.withBundles(object));
+        for (const object of step.objects) await this.#writer.apply(this.#certificates.withCaBundles(object));
         return '';
       case 'patch':
         if (step.isTemporary) await this.#writer.patchTemporarily(step.target, step.merge);
@@ -119,8 +119,8 @@ export class StepRunner {
     for (const id of faultIdsToHeal) {
       const response = await this.#dependencies.engine.heal(id);
       healedIds.push(...response.healed);
-      const [unhealed] = response.notHealed;
-      if (unhealed !== undefined) throw new StepFailure(`${unhealed.id} is not healed: ${unhealed.why}`);
+      const [healFailure] = response.notHealed;
+      if (healFailure !== undefined) throw new StepFailure(`${healFailure.id} is not healed: ${healFailure.why}`);
     }
     return healedIds.join(', ');
   }
@@ -131,25 +131,25 @@ export class StepRunner {
    */
   async expect({ condition, withinMs, forMs }: Expectation, signal: AbortSignal): Promise<string> {
     const { clock } = this.#dependencies.world;
-    const startedMs = clock.monotonicMs();
-    const context = this.#evaluationContext(startedMs);
+    const startedAtMs = clock.monotonicMs();
+    const context = this.#evaluationContext(startedAtMs);
     let heldSinceMs: number | undefined;
     for (;;) {
-      const { holds, saw, isFinal = false } = await evaluate(condition, context);
+      const { holds, observation, isFinal = false } = await evaluate(condition, context);
       const nowMs = clock.monotonicMs();
       if (holds) {
         heldSinceMs ??= nowMs;
-        if (nowMs - heldSinceMs >= forMs) return saw;
+        if (nowMs - heldSinceMs >= forMs) return observation;
       } else {
         if (heldSinceMs !== undefined && forMs > 0)
           throw new StepFailure(
-            `the condition held for ${Math.round(nowMs - heldSinceMs)} ms; then: ${saw}`,
-            saw,
+            `the condition held for ${Math.round(nowMs - heldSinceMs)} ms; then: ${observation}`,
+            observation,
           );
         heldSinceMs = undefined;
-        if (isFinal || nowMs - startedMs >= withinMs) {
-          const waited = withinMs > 0 && !isFinal ? ` after ${Math.round(nowMs - startedMs)} ms` : '';
-          throw new StepFailure(`seen${waited}: ${saw}`, saw);
+        if (isFinal || nowMs - startedAtMs >= withinMs) {
+          const waitedText = withinMs > 0 && !isFinal ? ` after ${Math.round(nowMs - startedAtMs)} ms` : '';
+          throw new StepFailure(`seen${waitedText}: ${observation}`, observation);
         }
       }
       await this.#sleep(pollIntervalMs, signal);

@@ -18,10 +18,10 @@ export async function maintainStore({ calls }: ScenarioDependencies, request: St
   if (members.length === 0) throw new StepFailure("this cluster does not use kubelab's built-in etcd");
   const responses = members.map((name) => calls.call(name, 'store.maintain', request, maintenanceMsMax));
   await Promise.allSettled(responses);
-  const sizes = (await Promise.all(responses)).map((response) =>
+  const databaseSizes = (await Promise.all(responses)).map((response) =>
     isRecord(response) ? Number(response.dbBytes) : 0,
   );
-  return `the database size is ${(Math.min(...sizes) / 2 ** 20).toFixed(1)} MiB`;
+  return `the database size is ${(Math.min(...databaseSizes) / 2 ** 20).toFixed(1)} MiB`;
 }
 
 /** Overwrites a ConfigMap repeatedly to grow the etcd database. */
@@ -53,15 +53,15 @@ export async function restoreQuota({ calls }: ScenarioDependencies): Promise<voi
   const sendAction = (memberNames: readonly string[], request: StoreAction) =>
     Promise.allSettled(memberNames.map((name) => calls.call(name, 'store.maintain', request)));
   const unlimitResults = await sendAction(members, { action: 'unlimit' });
-  const unresponsive = members.filter((_, index) => unlimitResults[index]?.status === 'rejected');
+  const unresponsiveMembers = members.filter((_, index) => unlimitResults[index]?.status === 'rejected');
   const disarmResults = await sendAction(
-    members.filter((name) => !unresponsive.includes(name)),
+    members.filter((name) => !unresponsiveMembers.includes(name)),
     { action: 'disarm' },
   );
   if (members.length > 0 && disarmResults.every(({ status }) => status === 'rejected'))
     throw new WireError('unavailable', 'no etcd member can clear the alarm');
-  if (unresponsive.length > 0)
+  if (unresponsiveMembers.length > 0)
     throw new StepFailure(
-      `no response from ${unresponsive.join(' and ')}; restarting a member restores its original quota`,
+      `no response from ${unresponsiveMembers.join(' and ')}; restarting a member restores its original quota`,
     );
 }

@@ -36,7 +36,7 @@ const kindsThatNeedFinalizers = ['CustomResourceDefinition', 'PersistentVolume']
  * Undoes a scenario's changes to the cluster, and returns a message for each failure. A failed entry stays in
  * the undo log if a retry may succeed.
  */
-export async function undo(dependencies: ScenarioDependencies, undoLog: UndoLog): Promise<string[]> {
+export async function undoChanges(dependencies: ScenarioDependencies, undoLog: UndoLog): Promise<string[]> {
   const failures: string[] = [];
   // Among the `lentObject` entries, cluster-scoped objects come first.
   const undoRankOf = (entry: UndoEntry) =>
@@ -119,8 +119,8 @@ export async function healFaults(
 ): Promise<void> {
   const faults = engine.list().filter((fault) => fault.origin === 'scenario' && fault.reason === reason);
   const responses = await Promise.all(faults.map(({ id }) => engine.heal(id)));
-  const [stuck] = responses.flatMap(({ notHealed }) => notHealed);
-  if (stuck !== undefined) throw new StepFailure(`${stuck.id} is not healed: ${stuck.why}`);
+  const [unhealedFault] = responses.flatMap(({ notHealed }) => notHealed);
+  if (unhealedFault !== undefined) throw new StepFailure(`${unhealedFault.id} is not healed: ${unhealedFault.why}`);
 }
 
 async function deleteWithGrant(

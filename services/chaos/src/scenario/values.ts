@@ -8,7 +8,7 @@ import { FaultError, parseFault } from '@kubelab/chaos';
 
 /** Converts a node that has no schema. Bigints become numbers. */
 export function toPlainValue(node: YamlNode): unknown {
-  return convertNode(node, undefined, ({ word, value }) => word ?? withoutBigint(value));
+  return convertNode(node, undefined, ({ word, value }) => word ?? bigintToNumber(value));
 }
 
 /**
@@ -20,11 +20,11 @@ export function toKubeObject(node: YamlNode): unknown {
   const [version = '', group = ''] = object.apiVersion.split('/').reverse();
   const schemaName = findKind({ group, version, kind: object.kind })?.schema;
   return convertNode(node, schemaName === undefined ? undefined : { is: 'object', name: schemaName }, ({ word, value }, type) =>
-    type?.is === 'scalar' && typesWithoutText.includes(type.scalar) ? value : (word ?? value),
+    type?.is === 'scalar' && nonStringTypes.includes(type.scalar) ? value : (word ?? value),
   );
 }
 
-const typesWithoutText = ['boolean', 'number', 'int32', 'int64', 'quantity'];
+const nonStringTypes = ['boolean', 'number', 'int32', 'int64', 'quantity'];
 
 /**
  * Parses a fault. Faults have no schema, so ambiguous scalars are first read as booleans and numbers, and as
@@ -32,29 +32,29 @@ const typesWithoutText = ['boolean', 'number', 'int32', 'int64', 'quantity'];
  */
 export function parseFaultNode(node: YamlNode) {
   try {
-    return parseFault(convertNode(node, undefined, ({ value }) => withoutBigint(value)));
+    return parseFault(convertNode(node, undefined, ({ value }) => bigintToNumber(value)));
   } catch (error) {
     if (!(error instanceof FaultError)) throw error;
     return parseFault(toPlainValue(node));
   }
 }
 
-function withoutBigint(value: unknown): unknown {
+function bigintToNumber(value: unknown): unknown {
   return typeof value === 'bigint' ? Number(value) : value;
 }
 
 type ScalarReader = (node: Extract<YamlNode, { is: 'scalar' }>, type: FieldType | undefined) => unknown;
 
-function convertNode(node: YamlNode, type: FieldType | undefined, scalar: ScalarReader): unknown {
-  if (node.is === 'scalar') return scalar(node, type);
-  const typeOf = (name: string) =>
+function convertNode(node: YamlNode, type: FieldType | undefined, readScalar: ScalarReader): unknown {
+  if (node.is === 'scalar') return readScalar(node, type);
+  const childTypeOf = (name: string) =>
     type?.is === 'object'
       ? objectType(type.name).get(name)?.type
       : type?.is === 'scalar'
         ? undefined
         : type?.of;
-  if (node.is === 'list') return node.items.map((item) => convertNode(item, typeOf(''), scalar));
+  if (node.is === 'list') return node.items.map((item) => convertNode(item, childTypeOf(''), readScalar));
   return Object.fromEntries(
-    [...node.fields].map(([name, field]) => [name, convertNode(field.node, typeOf(name), scalar)]),
+    [...node.fields].map(([name, field]) => [name, convertNode(field.node, childTypeOf(name), readScalar)]),
   );
 }

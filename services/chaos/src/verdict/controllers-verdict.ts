@@ -56,7 +56,7 @@ export class ControllersVerdict {
   #isDirty = true;
   #waitingFor: readonly string[] = [];
   #converged = false;
-  #sinceMs: number;
+  #changedAtMs: number;
 
   constructor(dependencies: ControllersVerdictDependencies) {
     this.#dependencies = dependencies;
@@ -83,7 +83,7 @@ export class ControllersVerdict {
       nodes: createInformer<Node>(nodeKind),
     };
     this.#allInformers = allInformers;
-    this.#sinceMs = world.clock.monotonicMs();
+    this.#changedAtMs = world.clock.monotonicMs();
   }
 
   start(): void {
@@ -104,7 +104,7 @@ export class ControllersVerdict {
       kinds: checkedKindCount,
       converged: this.#converged,
       waitingFor: this.#waitingFor.slice(0, reportedProblemsMax),
-      sinceMs: this.#sinceMs,
+      sinceMs: this.#changedAtMs,
     };
   }
 
@@ -118,8 +118,8 @@ export class ControllersVerdict {
       .filter(({ status }) =>
         status?.conditions?.some(({ type, status: conditionStatus }) => type === 'Ready' && conditionStatus === 'True'),
       );
-    const schedulable = readyNodes.filter(({ spec }) => spec?.unschedulable !== true);
-    return (schedulable.length > 0 ? schedulable : readyNodes).flatMap(
+    const schedulableNodes = readyNodes.filter(({ spec }) => spec?.unschedulable !== true);
+    return (schedulableNodes.length > 0 ? schedulableNodes : readyNodes).flatMap(
       ({ status }) => status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? [],
     );
   }
@@ -180,7 +180,7 @@ export class ControllersVerdict {
 
   #setWaitingFor(problems: readonly string[]): void {
     const converged = problems.length === 0;
-    if (converged !== this.#converged) this.#sinceMs = this.#dependencies.world.clock.monotonicMs();
+    if (converged !== this.#converged) this.#changedAtMs = this.#dependencies.world.clock.monotonicMs();
     this.#converged = converged;
     this.#waitingFor = problems;
   }

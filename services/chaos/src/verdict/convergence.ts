@@ -52,14 +52,14 @@ function checkDeployment(deployment: Deployment): string[] {
   if (!isGenerationObserved(metadata, status)) return [`Deployment ${nameOf(metadata)} is not reconciled yet`];
   if (isDeploymentSettled(deployment)) return [];
   const counts = `${availableReplicas} of ${desiredReplicas} available, ${updatedReplicas} updated, ${replicas} total`;
-  return [`Deployment ${nameOf(metadata)}: ${counts}${stallReason(status?.conditions)}`];
+  return [`Deployment ${nameOf(metadata)}: ${counts}${formatStallReason(status?.conditions)}`];
 }
 
-function stallReason(
+function formatStallReason(
   conditions: readonly { type: string; status: string; reason?: string }[] | undefined,
 ): string {
-  const stuck = conditions?.find(({ type, status }) => type === 'Progressing' && status === 'False');
-  return stuck?.reason === undefined ? '' : ` (${stuck.reason})`;
+  const stalledCondition = conditions?.find(({ type, status }) => type === 'Progressing' && status === 'False');
+  return stalledCondition?.reason === undefined ? '' : ` (${stalledCondition.reason})`;
 }
 
 function checkReplicaSet(
@@ -113,7 +113,7 @@ function checkDaemonSet({ metadata, spec, status }: DaemonSet): string[] {
 /** Checks that Endpoints and EndpointSlices contain exactly the ready pods of each Service. */
 function checkServices({ services: allServices, pods, endpointSlices, endpoints }: ClusterObjects): string[] {
   const podsByNamespace = groupBy(pods.filter(isServing), ({ metadata }) => metadata.namespace ?? '');
-  const slicesOf = groupBy(
+  const slicesByService = groupBy(
     endpointSlices,
     ({ metadata }) => `${metadata.namespace}/${metadata.labels?.[serviceLabel]}`,
   );
@@ -125,7 +125,7 @@ function checkServices({ services: allServices, pods, endpointSlices, endpoints 
     const selectedPods = (podsByNamespace.get(metadata.namespace ?? '') ?? []).filter((pod) =>
       matchesSelector({ matchLabels: selector }, pod.metadata.labels),
     );
-    const slices = slicesOf.get(nameOf(metadata)) ?? [];
+    const slices = slicesByService.get(nameOf(metadata)) ?? [];
     const [primaryFamily = 'IPv4', ...otherFamilies] = spec?.ipFamilies ?? [];
     const endpointsAddresses = (endpointsByService.get(nameOf(metadata)) ?? [])
       .flatMap(({ subsets }) => subsets ?? [])

@@ -29,7 +29,7 @@ export const verdictNamespace = 'kubelab-verdict';
 const clientsDefault = 3;
 export const clientsMax = 16;
 /** The interval at which the store's members are polled: during faults, and otherwise. */
-const raftPollMs = { duringFault: 50, well: 250 };
+const raftPollMs = { duringFault: 50, normal: 250 };
 /** After a fault has changed, the members are polled at the faster rate for this long. */
 const fastPollingWindowMs = 10_000;
 const followEveryMs = 500;
@@ -65,8 +65,8 @@ interface RunningCheckers {
   readonly controllers: ControllersVerdict;
   readonly services: ServiceVerdict;
   readonly transport: ApiTransport;
-  readonly sinceMs: number;
-  readonly starting: Promise<unknown>;
+  readonly startedAtMs: number;
+  readonly startup: Promise<unknown>;
 }
 
 /**
@@ -115,7 +115,7 @@ export class LiveVerdict {
     const { context, tls, components } = this.#dependencies;
     const { world, telemetry } = context;
     this.#measurements = { ...emptyMeasurements(), leaderHistory: this.#measurements.leaderHistory };
-    const { operations, watches, readiness, failures } = this.#measurements;
+    const { operations, watchGaps, readiness, failures } = this.#measurements;
     const store = new StoreVerdict({
       world,
       clients: Math.min(clients, clientsMax),
@@ -137,22 +137,22 @@ export class LiveVerdict {
       nodeAddresses: () => controllers.readyNodeAddresses(Object.keys(currentValueOf(components))),
       getService: (key) => controllers.getService(key),
       // While no watch works, the known endpoints may be stale.
-      countReadyEndpoints: (key) => (watches.hasOpenGap() ? 0 : controllers.countReadyEndpoints(key)),
+      countReadyEndpoints: (key) => (watchGaps.hasOpenGap() ? 0 : controllers.countReadyEndpoints(key)),
       missingKinds: () => this.#missingKinds(kindsForServices),
     });
     const watch = new WatchVerdict({
       world,
       transport,
-      gaps: watches,
+      gaps: watchGaps,
       namespace: verdictNamespace,
       apiservers: this.#apiservers,
       connect: (address) => connectApiserver(context, { addresses: [address], tls }),
     });
     controllers.start();
     // The requests and the watches use the same namespace, which services.start() creates.
-    const starting = Promise.all([store.start(), services.start().then(() => watch.start())]);
-    const sinceMs = Math.round(world.clock.nowMs());
-    this.#checkers = { store, watch, controllers, services, transport, sinceMs, starting };
+    const startup = Promise.all([store.start(), services.start().then(() => watch.start())]);
+    const startedAtMs = Math.round(world.clock.nowMs());
+    this.#checkers = { store, watch, controllers, services, transport, startedAtMs, startup };
     this.#schedulePoll();
     return this.status();
   }
@@ -161,11 +161,11 @@ export class LiveVerdict {
   async stop(): Promise<VerdictReport> {
     const checkers = this.#checkers;
     if (checkers === undefined) return this.#lastReport;
-    const { store, watch, controllers, services, transport, starting } = checkers;
+    const { store, watch, controllers, services, transport, startup } = checkers;
     const reportBeforeStop = this.status();
     this.#checkers = undefined;
     const servicesStopped = services.stop();
-    await Promise.all([store.stop(), watch.stop(), servicesStopped, starting]);
+    await Promise.all([store.stop(), watch.stop(), servicesStopped, startup]);
     // Keep the controllers' earlier state: the deletion of the verdict's own objects would show them as not
     // converged.
     const report = { ...this.#buildReport(checkers), controllers: reportBeforeStop.controllers };
@@ -194,7 +194,7 @@ export class LiveVerdict {
 
   /** Must be called before a fault begins, because its report names the leader from before the fault. */
   async beforeFault(): Promise<void> {
-    if (this.#pollTimer === undefined) await this.#sample();
+    if (this.#pollTimer === undefined) await this.#sampleRaftState();
   }
 
   /** Must be called whenever a fault changes. */
@@ -257,16 +257,16 @@ export class LiveVerdict {
   }
 
   #hasRecovered(fromMs: number, healedMs: number, desiredPods: ReadonlyMap<string, number>): boolean {
-    const { leaderHistory, watches, readiness } = this.#measurements;
+    const { leaderHistory, watchGaps, readiness } = this.#measurements;
     if (leaderHistory.leader === undefined) return false;
     if (this.#checkers === undefined) return true;
     const arePodsRecovered = readiness
       .findLosses(fromMs, desiredPods)
-      .every(({ wholeAtMs }) => wholeAtMs < Number.POSITIVE_INFINITY);
-    return this.wroteAfter(healedMs) && !watches.hasOpenGap() && arePodsRecovered;
+      .every(({ recoveredAtMs }) => recoveredAtMs < Number.POSITIVE_INFINITY);
+    return this.wroteAfter(healedMs) && !watchGaps.hasOpenGap() && arePodsRecovered;
   }
 
-  #buildReport({ store, watch, controllers, services, sinceMs }: RunningCheckers): VerdictReport {
+  #buildReport({ store, watch, controllers, services, startedAtMs }: RunningCheckers): VerdictReport {
     const storeStatus = store.status();
     const { finding } = storeStatus;
     const counterexample =
@@ -287,7 +287,7 @@ export class LiveVerdict {
     const { isHealthy, ...serviceStats } = services.status();
     const report: VerdictReport = {
       state: 'watching',
-      sinceMs,
+      sinceMs: startedAtMs,
       store: {
         operations: storeStatus.operations,
         unknown: storeStatus.unknown,
@@ -334,16 +334,16 @@ export class LiveVerdict {
     if (!isNearFault && this.#checkers === undefined && this.#pendingReports === 0) return;
     const sample = async () => {
       try {
-        await this.#sample();
+        await this.#sampleRaftState();
       } finally {
         this.#pollTimer = undefined;
         this.#schedulePoll();
       }
     };
-    this.#pollTimer = timers.setTimeout(() => void sample(), isNearFault ? raftPollMs.duringFault : raftPollMs.well);
+    this.#pollTimer = timers.setTimeout(() => void sample(), isNearFault ? raftPollMs.duringFault : raftPollMs.normal);
   }
 
-  async #sample(): Promise<void> {
+  async #sampleRaftState(): Promise<void> {
     const { clock } = this.#dependencies.context.world;
     const atMs = clock.monotonicMs();
     const members = await this.#poller.poll();
@@ -359,10 +359,10 @@ function etcdMembersOf(components: AddressesByName): AddressesByName {
 
 /** Names each address after its component, or else `HOST:PORT`. */
 function indexByComponent(addresses: readonly Address[], components: AddressesByName): AddressesByName {
-  const textOf = ({ host, port }: Address) => `${host}:${port}`;
-  const namesByAddress = new Map(Object.entries(components).map(([name, address]) => [textOf(address), name]));
+  const formatAddress = ({ host, port }: Address) => `${host}:${port}`;
+  const namesByAddress = new Map(Object.entries(components).map(([name, address]) => [formatAddress(address), name]));
   return Object.fromEntries(
-    addresses.map((address) => [namesByAddress.get(textOf(address)) ?? textOf(address), address]),
+    addresses.map((address) => [namesByAddress.get(formatAddress(address)) ?? formatAddress(address), address]),
   );
 }
 
@@ -370,7 +370,7 @@ function emptyMeasurements(): Measurements {
   return {
     operations: new OperationLog(),
     leaderHistory: new LeaderHistory(),
-    watches: new GapLog(),
+    watchGaps: new GapLog(),
     readiness: new ReadinessLog(),
     failures: new FailureLog(),
   };

@@ -21,7 +21,7 @@ export class OutageDetector {
     return this.#longestOutageMs > outageMaxMs ? this.#longestOutageMs : undefined;
   }
 
-  succeeded(): void {
+  recordSuccess(): void {
     this.#firstFailureAtMs = undefined;
     this.#consecutiveFailures = 0;
   }
@@ -29,7 +29,7 @@ export class OutageDetector {
   recordFailure(request: { readonly atMs: number; readonly nowMs: number; readonly readyEndpoints: number }): void {
     // Failures are expected while the Service has no ready endpoints, so they reset the measurement.
     if (request.readyEndpoints === 0) {
-      this.succeeded();
+      this.recordSuccess();
       return;
     }
     this.#firstFailureAtMs ??= request.atMs;

@@ -48,7 +48,7 @@ export interface ServiceVerdictDependencies {
  */
 export class ServiceVerdict {
   readonly #dependencies: ServiceVerdictDependencies;
-  readonly #stopping = new AbortController();
+  readonly #stopController = new AbortController();
   #timer: Timer | undefined;
   #deployTask: Promise<void> | undefined;
   #requestCount = 0;
@@ -72,7 +72,7 @@ export class ServiceVerdict {
    */
   async start(): Promise<void> {
     const { namespace, client } = this.#dependencies;
-    const { signal } = this.#stopping;
+    const { signal } = this.#stopController;
     await this.#createWithRetry(() =>
       client.for<Namespace>(namespaceKind).create(buildNamespace(namespace), { signal }),
     );
@@ -86,7 +86,7 @@ export class ServiceVerdict {
 
   async #deploy(): Promise<void> {
     const { namespace, client, world } = this.#dependencies;
-    const { signal } = this.#stopping;
+    const { signal } = this.#stopController;
     while (this.#missingKinds().length > 0 && !signal.aborted) await world.timers.sleep(retryMs);
     await this.#createWithRetry(() =>
       client.for<Deployment>(deploymentKind).create(buildDeployment(namespace), { signal }),
@@ -101,7 +101,7 @@ export class ServiceVerdict {
   /** Deletes everything that start() created. */
   async stop(): Promise<void> {
     this.#timer?.cancel();
-    this.#stopping.abort();
+    this.#stopController.abort();
     const { client, namespace } = this.#dependencies;
     await this.#deployTask;
     // Without a controller-manager the namespace would stay Terminating, and block the next verdict.
@@ -140,7 +140,7 @@ export class ServiceVerdict {
    */
   async #createWithRetry(create: () => Promise<unknown>): Promise<void> {
     const { world } = this.#dependencies;
-    while (!this.#stopping.signal.aborted) {
+    while (!this.#stopController.signal.aborted) {
       try {
         await create();
         return;
@@ -169,12 +169,12 @@ export class ServiceVerdict {
     this.#inFlightCount += 1;
     const failure = await this.#probeOnce();
     this.#inFlightCount -= 1;
-    if (this.#stopping.signal.aborted) return;
+    if (this.#stopController.signal.aborted) return;
     this.#lastSucceeded = failure === undefined;
     if (failure === undefined) this.#hasEverSucceeded = true;
     if (!this.#hasEverSucceeded) return;
     this.#requestCount += 1;
-    if (failure === undefined) return this.#outage.succeeded();
+    if (failure === undefined) return this.#outage.recordSuccess();
     const readyEndpoints = this.#dependencies.countReadyEndpoints(`${this.#dependencies.namespace}/${appName}`);
     this.#outage.recordFailure({ atMs, nowMs: world.clock.monotonicMs(), readyEndpoints });
     this.#failedCount += 1;

@@ -12,7 +12,7 @@ import { prefixEnd, type Store, StoreError } from '@kubelab/store';
 import { currentValueOf, ResourceMap } from '@kubelab/wire';
 import type { Address, Timer, World } from '@kubelab/world';
 import type { Addresses } from '../component-calls.js';
-import { type OperationLog, writeOutcomes } from '../report/operation-log.js';
+import { type OperationLog, classifyMissingWrites } from '../report/operation-log.js';
 
 const encoder = new TextEncoder();
 /**
@@ -67,7 +67,7 @@ interface Window {
   readonly number: number;
   readonly prefix: string;
   readonly recorder: Recorder;
-  readonly watching: AbortController;
+  readonly watchController: AbortController;
   readonly watchers: readonly Promise<void>[];
   readonly clients: Set<string>;
 }
@@ -88,8 +88,8 @@ export class StoreVerdict {
   readonly #dependencies: StoreVerdictDependencies;
   readonly #rootPrefix: string;
   readonly #stores: Store[] = [];
-  readonly #stopping = new AbortController();
-  #window: Window | undefined;
+  readonly #stopController = new AbortController();
+  #currentWindow: Window | undefined;
   #checkQueue: Promise<void> = Promise.resolve();
   #closingCount = 0;
   /** Windows that are not checked yet. */
@@ -101,15 +101,15 @@ export class StoreVerdict {
    * checker tells clients apart by name.
    */
   readonly #nameUseCounts = new Map<string, number>();
-  #timer: Timer | undefined;
+  #rotationTimer: Timer | undefined;
   #operationCount = 0;
-  #unknown = 0;
+  #unknownCount = 0;
   /** Milliseconds since the epoch. `judgedToMs` is the same moment in monotonic time. */
   #checkedToMs = 0;
   #judgedToMs = Number.NEGATIVE_INFINITY;
   #checkedWindowCount = 0;
   #latestResponse: RevisionEntry | undefined;
-  #undecided: string[] = [];
+  #undecidedKeys: string[] = [];
   #finding: Finding | undefined;
   #maintenanceStore: Store | undefined;
   #watchStores: Store[] = [];
@@ -127,27 +127,27 @@ export class StoreVerdict {
     this.#watchStores = [this.#connectStore(), this.#connectStore()];
     this.#checkedToMs = world.clock.nowMs();
     const revision = await this.#readRevision(maintenanceStore);
-    if (revision === undefined || this.#stopping.signal.aborted) return;
-    this.#window = this.#openWindow(1, revision + 1);
+    if (revision === undefined || this.#stopController.signal.aborted) return;
+    this.#currentWindow = this.#openWindow(1, revision + 1);
     for (let index = 0; index < clients; index += 1) this.#startClient(`client-${index}`);
     // One client for each member, to catch stale responses: such a client keeps querying a partitioned leader
     // after the other members have elected a new leader.
     this.#memberClients = new ResourceMap(members, (member, address) => {
-      const uses = (this.#nameUseCounts.get(member) ?? 0) + 1;
-      this.#nameUseCounts.set(member, uses);
-      return this.#startClient(`client-of-${member}${uses > 1 ? `-${uses}` : ''}`, address);
+      const useCount = (this.#nameUseCounts.get(member) ?? 0) + 1;
+      this.#nameUseCounts.set(member, useCount);
+      return this.#startClient(`client-of-${member}${useCount > 1 ? `-${useCount}` : ''}`, address);
     });
-    this.#timer = world.timers.setInterval(() => this.#rotateWindow(), windowMs);
+    this.#rotationTimer = world.timers.setInterval(() => this.#rotateWindow(), windowMs);
   }
 
   /** Stops the clients, checks the remaining operations and removes the keys. */
   async stop(): Promise<void> {
-    this.#stopping.abort();
-    this.#timer?.cancel();
+    this.#stopController.abort();
+    this.#rotationTimer?.cancel();
     this.#memberClients?.stop();
     await Promise.all(this.#clientTasks);
-    const lastWindow = this.#window;
-    this.#window = undefined;
+    const lastWindow = this.#currentWindow;
+    this.#currentWindow = undefined;
     if (lastWindow !== undefined) this.#closeWindow(lastWindow);
     await this.#checkQueue;
     await this.#deletePrefix(this.#rootPrefix);
@@ -155,13 +155,13 @@ export class StoreVerdict {
   }
 
   status(): StoreStatus {
-    const uncheckedWindows = this.#unjudged();
+    const uncheckedWindows = this.#uncheckedWindows();
     return {
       operations: this.#operationCount + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.completedCount, 0),
-      unknown: this.#unknown + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.unknown, 0),
+      unknown: this.#unknownCount + uncheckedWindows.reduce((sum, { recorder }) => sum + recorder.unknownCount, 0),
       checkedTo: Math.round(this.#checkedToMs),
       linearizable: this.#finding !== undefined ? false : this.#checkedWindowCount > 0 ? true : null,
-      undecided: this.#undecided,
+      undecided: this.#undecidedKeys,
       finding: this.#finding,
     };
   }
@@ -173,15 +173,15 @@ export class StoreVerdict {
 
   /** Adds the operations of windows that are not checked yet to the log. */
   flushToLog(): void {
-    for (const { recorder } of this.#unjudged()) this.#dependencies.log.take(recorder);
+    for (const { recorder } of this.#uncheckedWindows()) this.#dependencies.log.importFrom(recorder);
   }
 
-  #unjudged(): readonly Window[] {
-    return [...this.#closingWindows, ...(this.#window === undefined ? [] : [this.#window])];
+  #uncheckedWindows(): readonly Window[] {
+    return [...this.#closingWindows, ...(this.#currentWindow === undefined ? [] : [this.#currentWindow])];
   }
 
   async #readRevision(store: Store): Promise<number | undefined> {
-    while (!this.#stopping.signal.aborted) {
+    while (!this.#stopController.signal.aborted) {
       try {
         const key = encoder.encode(this.#rootPrefix);
         return (await store.range({ key, countOnly: true }, { deadlineMs })).header.revision;
@@ -199,8 +199,8 @@ export class StoreVerdict {
     const recorder = new Recorder();
     // The apiservers may compact the store at any time, so any revision may be compacted.
     recorder.compactedTo = Number.POSITIVE_INFINITY;
-    const watching = new AbortController();
-    const dependencies = { world, recorder, prefix, watched: prefix, startRevision, stop: watching.signal };
+    const watchController = new AbortController();
+    const dependencies = { world, recorder, prefix, watchedPrefix: prefix, startRevision, stopSignal: watchController.signal };
     const watchers = this.#watchStores.map((store, index) =>
       runWatcher({
         ...dependencies,
@@ -209,17 +209,17 @@ export class StoreVerdict {
         ...(index === 0 ? {} : { disconnectAfterMsMax: windowMs / 2 }),
       }),
     );
-    return { number, prefix, recorder, watching, watchers, clients: new Set() };
+    return { number, prefix, recorder, watchController, watchers, clients: new Set() };
   }
 
   /** Opens the next window. The previous one is closed after its last client has left it. */
   #rotateWindow(): void {
-    const previousWindow = this.#window;
-    if (previousWindow === undefined || this.#stopping.signal.aborted || this.#closingCount >= closingWindowsMax) return;
+    const previousWindow = this.#currentWindow;
+    if (previousWindow === undefined || this.#stopController.signal.aborted || this.#closingCount >= closingWindowsMax) return;
     const highestRevision = previousWindow.recorder.revisions.reduce((highest, { revision }) => Math.max(highest, revision), 0);
     // The new prefix has no history, so the watches can start at any revision that the store has reached.
     const startRevision = Math.max(highestRevision, this.#latestResponse?.revision ?? 0, 1);
-    this.#window = this.#openWindow(previousWindow.number + 1, startRevision);
+    this.#currentWindow = this.#openWindow(previousWindow.number + 1, startRevision);
     this.#closeWindow(previousWindow);
   }
 
@@ -227,7 +227,7 @@ export class StoreVerdict {
   #startClient(name: string, member?: Address): { end(): void } {
     const store = this.#dependencies.connect(member);
     let isFinished = false;
-    const clientTask = this.#runClient(name, store, () => isFinished || this.#stopping.signal.aborted)
+    const clientTask = this.#runClient(name, store, () => isFinished || this.#stopController.signal.aborted)
       .then(() => store.close())
       .finally(() => this.#clientTasks.delete(clientTask));
     this.#clientTasks.add(clientTask);
@@ -240,7 +240,7 @@ export class StoreVerdict {
 
   async #runClient(name: string, store: Store, shouldStop: () => boolean): Promise<void> {
     const { world, clients, members } = this.#dependencies;
-    for (let window = this.#window; window !== undefined && !shouldStop(); window = this.#window) {
+    for (let window = this.#currentWindow; window !== undefined && !shouldStop(); window = this.#currentWindow) {
       // The longest random pause between a client's operations: twice the mean pause that gives the target
       // rate.
       const thinkMsMax =
@@ -250,8 +250,8 @@ export class StoreVerdict {
       const { recorder, prefix } = clientWindow;
       const workload: Workload = { ...workloadDefault, prefix, thinkMsMax, deadlineMs };
       clientWindow.clients.add(name);
-      const stop = () => shouldStop() || this.#window !== clientWindow;
-      await runClient({ name, world, store, recorder, workload, stop });
+      const stop = () => shouldStop() || this.#currentWindow !== clientWindow;
+      await runClient({ name, world, store, recorder, workload, shouldStop: stop });
       clientWindow.clients.delete(name);
     }
   }
@@ -275,11 +275,11 @@ export class StoreVerdict {
     const { recorder } = window;
     while (window.clients.size > 0) await world.timers.sleep(pollMs);
     await this.#waitForWatches(window);
-    window.watching.abort();
+    window.watchController.abort();
     await Promise.all(window.watchers);
     const { revisions } = recorder;
-    log.take(recorder);
-    log.addOutcomes(writeOutcomes(recorder));
+    log.importFrom(recorder);
+    log.addOutcomes(classifyMissingWrites(recorder));
     const answeredCount = recorder.completedCount;
     if (this.#latestResponse !== undefined) revisions.push(this.#latestResponse);
     const bounds = { lateToleranceMs: 0, earlyToleranceMs: 0, disturbedAtMs: [] };
@@ -290,11 +290,11 @@ export class StoreVerdict {
     );
     this.#closingWindows.delete(window);
     this.#operationCount += answeredCount;
-    this.#unknown += recorder.unknown;
+    this.#unknownCount += recorder.unknownCount;
     this.#checkedWindowCount += 1;
     this.#checkedToMs = closedAt.epochMs;
     this.#judgedToMs = closedAt.monotonicMs;
-    this.#undecided = [...this.#undecided, ...undecided].slice(-undecidedMax);
+    this.#undecidedKeys = [...this.#undecidedKeys, ...undecided].slice(-undecidedKeysMax);
     // Keep the first finding that has an HTML visualization of its counterexample. Until then, keep the
     // latest.
     if (this.#finding === undefined || this.#finding.renderHtml === undefined)
@@ -343,4 +343,4 @@ export class StoreVerdict {
 }
 
 /** Limit of the undecided keys that are listed. */
-const undecidedMax = 20;
+const undecidedKeysMax = 20;

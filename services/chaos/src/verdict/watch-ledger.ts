@@ -45,8 +45,8 @@ const storedEventsMax = 20_000;
  * Events are checked for gaps once they are this many versions old. A busy store advances that far within
  * seconds.
  */
-const settledBehind = 1_000;
-const settleEvery = 50;
+const checkLagVersions = 1_000;
+const checkIntervalVersions = 50;
 
 /**
  * Compares several watches of the same objects with each other and with the writer. Each watch must report
@@ -58,7 +58,7 @@ export class WatchLedger {
   readonly #eventsByVersion = new Map<number, StoredEvent>();
   readonly #positions = new Map<string, WatchPosition>();
   /** All versions up to this one have been checked and discarded. */
-  #settledTo = 0;
+  #checkedToVersion = 0;
   #eventCount = 0;
   #gapCount = 0;
   #duplicateCount = 0;
@@ -70,8 +70,8 @@ export class WatchLedger {
    * Starts a watch, or restarts it after its history was compacted. It must report
    * all events after this version.
    */
-  addWatch(watch: string, resourceVersion: number): void {
-    this.#positions.set(watch, {
+  addWatch(watchName: string, resourceVersion: number): void {
+    this.#positions.set(watchName, {
       startVersion: resourceVersion,
       lastVersion: resourceVersion,
       completeTo: resourceVersion,
@@ -79,29 +79,29 @@ export class WatchLedger {
   }
 
   /** Unregisters a watch, after checking that it has delivered every event up to its current position. */
-  removeWatch(watch: string): void {
-    const position = this.#positions.get(watch);
+  removeWatch(watchName: string): void {
+    const position = this.#positions.get(watchName);
     if (position === undefined) return;
     for (const [version, storedEvent] of this.#eventsByVersion) {
-      if (version <= position.completeTo) this.#checkDelivered(watch, position, storedEvent);
-      storedEvent.seenBy.delete(watch);
+      if (version <= position.completeTo) this.#checkDelivered(watchName, position, storedEvent);
+      storedEvent.seenBy.delete(watchName);
     }
-    this.#positions.delete(watch);
-    this.#settle();
+    this.#positions.delete(watchName);
+    this.#checkAndDiscard();
   }
 
   /** Returns the version from which an interrupted watch continues. */
-  resumeVersionOf(watch: string): number | undefined {
-    return this.#positions.get(watch)?.completeTo;
+  resumeVersionOf(watchName: string): number | undefined {
+    return this.#positions.get(watchName)?.completeTo;
   }
 
-  recordEvent(watch: string, event: SeenEvent): void {
-    const position = this.#positions.get(watch);
+  recordEvent(watchName: string, event: SeenEvent): void {
+    const position = this.#positions.get(watchName);
     if (position === undefined) return;
     this.#eventCount += 1;
     const { resourceVersion } = event;
-    const delivery = `${watch} delivered ${describeEvent(event)}`;
-    if (resourceVersion <= this.#settledTo) {
+    const delivery = `${watchName} delivered ${describeEvent(event)}`;
+    if (resourceVersion <= this.#checkedToVersion) {
       // The events up to this version have been checked and discarded, so only the order can be checked.
       if (resourceVersion <= position.completeTo) {
         this.#outOfOrderCount += 1;
@@ -111,8 +111,8 @@ export class WatchLedger {
       position.completeTo = Math.max(position.completeTo, resourceVersion);
       return;
     }
-    const storedEvent = this.#storeEvent(event, watch);
-    if (storedEvent.seenBy.has(watch) || resourceVersion === position.lastVersion) {
+    const storedEvent = this.#storeEvent(event, watchName);
+    if (storedEvent.seenBy.has(watchName) || resourceVersion === position.lastVersion) {
       this.#duplicateCount += 1;
       this.#recordProblem(`${delivery} twice`);
     } else if (resourceVersion <= position.completeTo) {
@@ -122,32 +122,32 @@ export class WatchLedger {
       this.#gapCount += 1;
       this.#recordProblem(`${delivery}; ${storedEvent.source} saw it as ${describeEvent(storedEvent.event)}`);
     }
-    storedEvent.seenBy.add(watch);
+    storedEvent.seenBy.add(watchName);
     position.lastVersion = Math.max(position.lastVersion, resourceVersion);
     position.completeTo = Math.max(position.completeTo, resourceVersion);
-    this.#settle();
+    this.#checkAndDiscard();
   }
 
-  recordBookmark(watch: string, resourceVersion: number): void {
-    const position = this.#positions.get(watch);
+  recordBookmark(watchName: string, resourceVersion: number): void {
+    const position = this.#positions.get(watchName);
     if (position === undefined) return;
     if (resourceVersion < position.completeTo) {
       this.#outOfOrderCount += 1;
       this.#recordProblem(
-        `${watch} had a bookmark at ${resourceVersion} after reaching ${position.completeTo}`,
+        `${watchName} had a bookmark at ${resourceVersion} after reaching ${position.completeTo}`,
       );
     }
     position.completeTo = Math.max(position.completeTo, resourceVersion);
-    this.#settle();
+    this.#checkAndDiscard();
   }
 
-  wrote(write: AcknowledgedWrite): void {
-    if (write.resourceVersion > this.#settledTo) this.#storeEvent(write, 'its writer');
+  recordWrite(write: AcknowledgedWrite): void {
+    if (write.resourceVersion > this.#checkedToVersion) this.#storeEvent(write, 'its writer');
   }
 
   /** Checks the most recent events too. Call this after all watches have stopped. */
   finish(): void {
-    this.#settle(0);
+    this.#checkAndDiscard(0);
   }
 
   counts(): LedgerCounts {
@@ -176,27 +176,27 @@ export class WatchLedger {
    * Checks and discards the events that every watch has moved past. Recent events are retained, because a
    * write's acknowledgement may arrive after its watch events.
    */
-  #settle(lagVersions = settledBehind): void {
+  #checkAndDiscard(lagVersions = checkLagVersions): void {
     const completedVersions = [...this.#positions.values()].map(({ completeTo }) => completeTo);
     const cutoffVersion = Math.min(Number.MAX_SAFE_INTEGER, ...completedVersions) - lagVersions;
-    if (completedVersions.length === 0 || (lagVersions > 0 && cutoffVersion < this.#settledTo + settleEvery)) return;
+    if (completedVersions.length === 0 || (lagVersions > 0 && cutoffVersion < this.#checkedToVersion + checkIntervalVersions)) return;
     for (const [version, storedEvent] of this.#eventsByVersion) {
       if (version > cutoffVersion) continue;
-      for (const [watch, position] of this.#positions) this.#checkDelivered(watch, position, storedEvent);
+      for (const [watchName, position] of this.#positions) this.#checkDelivered(watchName, position, storedEvent);
       this.#eventsByVersion.delete(version);
     }
-    this.#settledTo = Math.max(this.#settledTo, cutoffVersion);
+    this.#checkedToVersion = Math.max(this.#checkedToVersion, cutoffVersion);
   }
 
   #checkDelivered(
-    watch: string,
+    watchName: string,
     { startVersion, completeTo }: WatchPosition,
     { event, source, seenBy }: StoredEvent,
   ): void {
-    if (event.resourceVersion <= startVersion || seenBy.has(watch)) return;
+    if (event.resourceVersion <= startVersion || seenBy.has(watchName)) return;
     this.#gapCount += 1;
     this.#recordProblem(
-      `${watch} skipped ${describeEvent(event)}, which ${source} saw, and continued to ${completeTo}`,
+      `${watchName} skipped ${describeEvent(event)}, which ${source} saw, and continued to ${completeTo}`,
     );
   }
 
@@ -208,7 +208,7 @@ export class WatchLedger {
     const oldestVersions = [...this.#eventsByVersion.keys()].sort((a, b) => a - b).slice(0, storedEventsMax / 10);
     for (const version of oldestVersions) this.#eventsByVersion.delete(version);
     const cutoffVersion = oldestVersions.at(-1) ?? 0;
-    this.#settledTo = Math.max(this.#settledTo, cutoffVersion);
+    this.#checkedToVersion = Math.max(this.#checkedToVersion, cutoffVersion);
     for (const position of this.#positions.values()) {
       if (position.completeTo >= cutoffVersion || position.startVersion >= cutoffVersion) continue;
       position.startVersion = cutoffVersion;

@@ -53,7 +53,7 @@ interface WatchSpec {
 export class WatchVerdict {
   readonly #dependencies: WatchVerdictDependencies;
   readonly #ledger = new WatchLedger();
-  readonly #stopping = new AbortController();
+  readonly #stopController = new AbortController();
   readonly #tasks = new Set<Promise<unknown>>();
   #apiserverWatches: ResourceMap<Address, { stop(): void; end(): void }> | undefined;
   /** Monotonic time of the last event, by watch. */
@@ -65,15 +65,15 @@ export class WatchVerdict {
 
   start(): void {
     const { apiservers, transport } = this.#dependencies;
-    const { signal } = this.#stopping;
+    const { signal } = this.#stopController;
     if (signal.aborted) return;
     const client = new Client(transport);
     this.#tasks.add(this.#runWriter());
-    this.#tasks.add(this.#watch({ name: 'watch of all apiservers', client, signal, isMeasured: true }));
-    this.#apiserverWatches = new ResourceMap(apiservers, (name, address) => this.#watchThrough(name, address));
+    this.#tasks.add(this.#runWatch({ name: 'watch of all apiservers', client, signal, isMeasured: true }));
+    this.#apiserverWatches = new ResourceMap(apiservers, (name, address) => this.#watchApiserver(name, address));
   }
 
-  #watchThrough(apiserver: string, address: Address): { stop(): void; end(): void } {
+  #watchApiserver(apiserver: string, address: Address): { stop(): void; end(): void } {
     const transport = this.#dependencies.connect(address);
     const controller = new AbortController();
     const sharedOptions = { client: new Client(transport), signal: controller.signal };
@@ -81,7 +81,7 @@ export class WatchVerdict {
       { ...sharedOptions, name: `watch of ${apiserver}` },
       { ...sharedOptions, name: `reconnecting watch of ${apiserver}`, disconnectsRandomly: true },
     ];
-    const watchTask = Promise.all(watches.map((spec) => this.#watch(spec)))
+    const watchTask = Promise.all(watches.map((spec) => this.#runWatch(spec)))
       .then(() => transport.close())
       .finally(() => this.#tasks.delete(watchTask));
     this.#tasks.add(watchTask);
@@ -95,7 +95,7 @@ export class WatchVerdict {
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort();
+    this.#stopController.abort();
     this.#apiserverWatches?.stop();
     for (const watches of this.#apiserverWatches?.values() ?? []) watches.stop();
     await Promise.all(this.#tasks);
@@ -110,13 +110,13 @@ export class WatchVerdict {
 
   async #runWriter(): Promise<void> {
     const { world, transport, namespace } = this.#dependencies;
-    const { signal } = this.#stopping;
+    const { signal } = this.#stopController;
     const configMaps = new Client(transport).for<ConfigMap>(configMapKind);
-    for (let turn = 1; !signal.aborted; turn += 1) {
+    for (let writeNumber = 1; !signal.aborted; writeNumber += 1) {
       const name = `watched-${world.random.int(objectCount)}`;
       try {
-        if (turn % writesPerDelete === 0) await configMaps.delete({ namespace, name }, {}, { signal });
-        else await this.#upsertConfigMap(configMaps, name, `${turn}`);
+        if (writeNumber % writesPerDelete === 0) await configMaps.delete({ namespace, name }, {}, { signal });
+        else await this.#upsertConfigMap(configMaps, name, `${writeNumber}`);
       } catch (error) {
         // A failed write is ignored. If it was applied, the watches report it and are compared.
         if (!(error instanceof ApiError)) throw error;
@@ -127,12 +127,12 @@ export class WatchVerdict {
 
   async #upsertConfigMap(configMaps: ReturnType<typeof configMapsOf>, name: string, content: string): Promise<void> {
     const { namespace } = this.#dependencies;
-    const { signal } = this.#stopping;
+    const { signal } = this.#stopController;
     const data = { content };
-    const wrote = (type: SeenEvent['type'], response: ConfigMap) =>
-      this.#ledger.wrote({ type, name, resourceVersion: versionOf(response), content });
+    const recordWrite = (type: SeenEvent['type'], response: ConfigMap) =>
+      this.#ledger.recordWrite({ type, name, resourceVersion: versionOf(response), content });
     try {
-      wrote('MODIFIED', await configMaps.patch({ namespace, name }, 'merge', { data }, { signal }));
+      recordWrite('MODIFIED', await configMaps.patch({ namespace, name }, 'merge', { data }, { signal }));
     } catch (error) {
       if (!isNotFound(error)) throw error;
       const configMap: ConfigMap = {
@@ -142,14 +142,14 @@ export class WatchVerdict {
         data,
       };
       try {
-        wrote('ADDED', await configMaps.create(configMap, { signal }));
+        recordWrite('ADDED', await configMaps.create(configMap, { signal }));
       } catch (createError) {
         if (!isConflict(createError)) throw createError;
       }
     }
   }
 
-  async #watch(spec: WatchSpec): Promise<void> {
+  async #runWatch(spec: WatchSpec): Promise<void> {
     const { name, client, signal, isMeasured = false } = spec;
     const { world, gaps } = this.#dependencies;
     const recordInterruption = () => {
@@ -184,11 +184,11 @@ export class WatchVerdict {
   async #watchOnce({ name, signal, disconnectsRandomly }: WatchSpec, configMaps: ReturnType<typeof configMapsOf>): Promise<void> {
     const { world, namespace, gaps } = this.#dependencies;
     const disconnectController = new AbortController();
-    const stopped = () => disconnectController.abort();
-    signal.addEventListener('abort', stopped, { once: true });
+    const abortWatch = () => disconnectController.abort();
+    signal.addEventListener('abort', abortWatch, { once: true });
     const resourceVersion = `${this.#ledger.resumeVersionOf(name) ?? 0}`;
     const timer = disconnectsRandomly
-      ? world.timers.setTimeout(stopped, world.random.next() * disconnectAfterMsMax)
+      ? world.timers.setTimeout(abortWatch, world.random.next() * disconnectAfterMsMax)
       : undefined;
     try {
       for await (const event of configMaps.watch(
@@ -206,7 +206,7 @@ export class WatchVerdict {
       if (!disconnectController.signal.aborted || !(error instanceof ApiError)) throw error;
     } finally {
       timer?.cancel();
-      signal.removeEventListener('abort', stopped);
+      signal.removeEventListener('abort', abortWatch);
     }
   }
 

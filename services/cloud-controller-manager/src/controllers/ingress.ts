@@ -23,18 +23,18 @@ import {
   ensureIngressService,
   type ServerAddress,
   displayedPortsOf,
-  withdrawServer,
+  deleteIngressService,
 } from '../ingress/service.js';
 
 const className = 'kubelab';
 const defaultClassAnnotation = 'ingressclass.kubernetes.io/is-default-class';
 /** Changes within this time are applied together. */
-const settleMs = 20;
+const debounceMs = 20;
 
 export interface IngressOptions extends FrontOptions {
   readonly nodePorts?: IngressNodePorts | undefined;
   /** Called when this instance starts or stops serving requests. */
-  readonly serving?: (isServing: boolean) => void;
+  readonly onServingChanged?: (isServing: boolean) => void;
 }
 
 /**
@@ -47,7 +47,7 @@ export function ingressController(options: IngressOptions): CloudController {
     name: 'ingress',
     workers: 1,
     start: (context, queue) => {
-      const reconcileSoon = () => queue.addAfter('all', settleMs);
+      const reconcileSoon = () => queue.addAfter('all', debounceMs);
       const handlers = { changed: reconcileSoon, deleted: reconcileSoon };
       context.informer<Ingress>(ingressKind).addHandlers(handlers);
       context.informer<IngressClass>(ingressClassKind).addHandlers(handlers);
@@ -91,17 +91,17 @@ class IngressReconciler {
     const { client } = this.#context;
     await this.#ensureClass(callContext);
     const ingresses = this.#context.informer<Ingress>(ingressKind).list();
-    const served = ingresses.filter((ingress) => this.#isManaged(ingress));
+    const servedIngresses = ingresses.filter((ingress) => this.#isManaged(ingress));
     const service = this.#context.informer<Service>(serviceKind).get(ingressServiceKey);
     const address = service?.status?.loadBalancer?.ingress?.[0]?.ip;
-    if (served.length === 0) {
+    if (servedIngresses.length === 0) {
       this.stop();
-      if (service !== undefined) await withdrawServer(client, callContext);
+      if (service !== undefined) await deleteIngressService(client, callContext);
     } else {
       this.#activeProxy ??= await this.#startProxy();
       if (this.#activeProxy === undefined) return;
-      this.#activeProxy.front.serve(served);
-      this.#reportMissingSecrets(this.#activeProxy.front, served, callContext);
+      this.#activeProxy.front.setIngresses(servedIngresses);
+      this.#reportMissingSecrets(this.#activeProxy.front, servedIngresses, callContext);
       await ensureIngressService(client, service, this.#activeProxy.address, callContext);
       if (service !== undefined) await this.#ensureNodePorts(service, callContext);
     }
@@ -110,7 +110,7 @@ class IngressReconciler {
       // An Ingress that changed to another class must not keep this address.
       const isStale =
         address !== undefined && publishedAddresses.length > 0 && publishedAddresses.every(({ ip }) => ip === address);
-      if (served.includes(ingress)) await this.#publishAddress(ingress, address, callContext);
+      if (servedIngresses.includes(ingress)) await this.#publishAddress(ingress, address, callContext);
       else if (isStale) await this.#publishAddress(ingress, undefined, callContext);
     }
   }
@@ -118,7 +118,7 @@ class IngressReconciler {
   stop(): void {
     this.#activeProxy?.front.stop();
     this.#activeProxy = undefined;
-    this.#options.serving?.(false);
+    this.#options.onServingChanged?.(false);
   }
 
   #reportMissingSecrets(front: IngressFront, ingresses: readonly Ingress[], { trace }: CallContext): void {
@@ -155,7 +155,7 @@ class IngressReconciler {
   /** Returns undefined if the controllers were stopped meanwhile. */
   async #startProxy(): Promise<{ readonly front: IngressFront; readonly address: ServerAddress } | undefined> {
     const { IngressFront } = await import('../ingress/front.js');
-    const front = new IngressFront(this.#context, { ...this.#options, secretsChanged: this.#reconcileSoon });
+    const front = new IngressFront(this.#context, { ...this.#options, onSecretsChanged: this.#reconcileSoon });
     const address = await front.start();
     if (address === undefined) return undefined;
     // Watch the slice, because a former leader that was paused may write its own address once more.
@@ -164,7 +164,7 @@ class IngressReconciler {
     this.#context
       .informer<EndpointSlice>(endpointSliceKind)
       .addHandlers({ changed: onSliceChanged, deleted: onSliceChanged });
-    this.#options.serving?.(true);
+    this.#options.onServingChanged?.(true);
     return { front, address };
   }
 

@@ -25,10 +25,10 @@ export const nodeController: CloudController = {
           queue.add(node.metadata.name, trace);
       },
     });
-    const stopFollowing = instances?.onChange?.(() => {
+    const unsubscribe = instances?.onChange?.(() => {
       for (const { metadata } of nodes.list()) queue.add(metadata.name);
     });
-    context.stopping.addEventListener('abort', () => stopFollowing?.(), { once: true });
+    context.stopping.addEventListener('abort', () => unsubscribe?.(), { once: true });
     return async (name, callContext) => {
       const node = nodes.get(name);
       if (node !== undefined && instances !== undefined) await reconcile(context, instances, node, callContext);

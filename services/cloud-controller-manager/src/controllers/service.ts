@@ -48,7 +48,7 @@ export const serviceController: CloudController = {
         void balancers?.ensureDeleted(service);
       },
     });
-    const usableNodes = () => nodes.list().filter(isUsable);
+    const listUsableNodes = () => nodes.list().filter(isUsable);
     const enqueueAll = () => {
       for (const service of services.list()) if (wantsBalancer(service)) queue.add(keyOf(service));
     };
@@ -63,7 +63,7 @@ export const serviceController: CloudController = {
       if (service === undefined || balancers === undefined) return undefined;
       const isEdited = editedKeys.delete(key);
       const reconciler = new LoadBalancerReconciler(context, balancers, service, callContext);
-      const cloudError = await reconciler.reconcile(usableNodes(), isEdited);
+      const cloudError = await reconciler.reconcile(listUsableNodes(), isEdited);
       if (cloudError === undefined) {
         failureCounts.delete(key);
         return undefined;

@@ -12,12 +12,12 @@ export interface Certificate {
  */
 export function collectCertificates(
   ingresses: readonly Ingress[],
-  secretOf: (key: string) => Secret | undefined,
+  getSecret: (key: string) => Secret | undefined,
 ): Map<string, Certificate> {
   const certificates = new Map<string, Certificate>();
   for (const { metadata, spec } of ingresses)
     for (const { hosts = [], secretName = '' } of spec?.tls ?? []) {
-      const certificate = decodeCertificate(secretOf(`${metadata.namespace}/${secretName}`));
+      const certificate = decodeCertificate(getSecret(`${metadata.namespace}/${secretName}`));
       if (certificate === undefined) continue;
       const hostNames = hosts.length > 0 ? hosts : (spec?.rules ?? []).map(({ host = '' }) => host);
       for (const name of hostNames.length > 0 ? hostNames : [''])

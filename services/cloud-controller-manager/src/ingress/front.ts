@@ -31,7 +31,7 @@ export interface FrontOptions {
   readonly telemetry: Telemetry;
   /** The nodes to health-check, so that requests avoid pods on unresponsive nodes. Default: none. */
   readonly checkedNodes?: CheckedNodes | undefined;
-  readonly secretsChanged?: () => void;
+  readonly onSecretsChanged?: () => void;
 }
 
 /**
@@ -64,7 +64,7 @@ export class IngressFront {
     this.#secrets = new Informer<Secret>(client, secretKind, { world, log, fieldSelector });
     const invalidateCertificates = () => {
       this.#certificates = undefined;
-      options.secretsChanged?.();
+      options.onSecretsChanged?.();
     };
     this.#secrets.addHandlers({ changed: invalidateCertificates, deleted: invalidateCertificates });
     this.#controllerPod = ingressControllerAt(options.host);
@@ -82,7 +82,7 @@ export class IngressFront {
     this.#server = new IngressServer({
       host: options.host,
       defaultCertificate: options.certificate,
-      whenRoutesReady: nodeChecks && ((then) => nodeChecks.whenHealthKnown(then)),
+      whenRoutesReady: nodeChecks && ((callback) => nodeChecks.whenHealthKnown(callback)),
       findRoute: (host, path) => this.#findRoute(host, path),
       findCertificate: (host) => this.#findCertificate(host),
       reports: this.#reports,
@@ -100,12 +100,12 @@ export class IngressFront {
     const { stopping } = this.#context;
     this.#secrets.start();
     this.#policies.start();
-    const synced = Promise.all(
+    const allSynced = Promise.all(
       [this.#slices, this.#secrets, this.#policies].map((source) => source.whenSynced()),
     );
     try {
       // An informer that was stopped never syncs.
-      await Promise.race([synced, waitForAbort(stopping)]);
+      await Promise.race([allSynced, waitForAbort(stopping)]);
       this.#slicesByService.start();
       const ports = stopping.aborted ? undefined : await this.#server.listen();
       if (ports !== undefined && !stopping.aborted) return { host: this.#options.host, ...ports };
@@ -117,7 +117,7 @@ export class IngressFront {
     return undefined;
   }
 
-  serve(ingresses: readonly Ingress[]): void {
+  setIngresses(ingresses: readonly Ingress[]): void {
     this.#ingresses = ingresses;
     this.#routes = new RouteTable(ingresses);
     this.#certificates = undefined;
@@ -146,7 +146,7 @@ export class IngressFront {
     const service = this.#context.informer<Service>(serviceKind).get(key);
     const allBackends = resolveBackends(service, this.#slicesByService.get(key), target.port);
     const allowedBackends = allBackends.filter((backend) => this.#evaluatePolicies(backend)?.allowed ?? true);
-    const backends = this.#nodeChecks?.usable(allowedBackends) ?? allowedBackends;
+    const backends = this.#nodeChecks?.healthyBackends(allowedBackends) ?? allowedBackends;
     return {
       service: key,
       ingress: target.ingress,

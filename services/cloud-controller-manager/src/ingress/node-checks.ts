@@ -41,7 +41,7 @@ export class NodeChecks {
    * Returns the backends on responsive nodes. If there are none, returns all backends, because pods can
    * outlive their kubelet.
    */
-  usable(backends: readonly Backend[]): readonly Backend[] {
+  healthyBackends(backends: readonly Backend[]): readonly Backend[] {
     const healthy = backends.filter(({ nodeName = '' }) => this.#healthChecks.healthOf(nodeName) === 'well');
     return healthy.length > 0 ? healthy : backends;
   }

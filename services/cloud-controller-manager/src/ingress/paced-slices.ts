@@ -4,7 +4,7 @@ import type { World } from '@kubelab/world';
 
 type Snapshot = ReadonlyMap<string, readonly EndpointSlice[]>;
 
-const serviceOf = ({ metadata }: EndpointSlice): string =>
+const serviceKeyOf = ({ metadata }: EndpointSlice): string =>
   `${metadata.namespace}/${metadata.labels?.['kubernetes.io/service-name'] ?? ''}`;
 
 /**
@@ -19,7 +19,7 @@ export class DelayedSlices {
 
   constructor(world: World, slices: Informer<EndpointSlice>) {
     this.#slices = slices;
-    this.#slicesByService = slices.index((slice) => [serviceOf(slice)]);
+    this.#slicesByService = slices.index((slice) => [serviceKeyOf(slice)]);
     this.#pacer = EndpointSyncLimiter.createIfNeeded(world, () => {
       const snapshot = this.#takeSnapshot();
       return () => {
@@ -46,7 +46,7 @@ export class DelayedSlices {
   }
 
   #takeSnapshot(): Snapshot {
-    const serviceKeys = this.#slices.list().map(serviceOf);
+    const serviceKeys = this.#slices.list().map(serviceKeyOf);
     return new Map(serviceKeys.map((serviceKey) => [serviceKey, [...this.#slicesByService.get(serviceKey)]]));
   }
 }

@@ -51,7 +51,7 @@ export class RequestReports {
       ingress: route?.ingress,
       rule: `${method} ${route?.rule ?? ''}`.trimEnd(),
     }));
-    const writtenBefore = trace === undefined ? 0 : socket.bytesWritten;
+    const bytesWrittenBefore = trace === undefined ? 0 : socket.bytesWritten;
     let outcome: CountedOutcome | undefined;
     const recordOutcome = (result: CountedOutcome, status?: number) => {
       if (outcome !== undefined) return;
@@ -62,7 +62,7 @@ export class RequestReports {
     const recordAttempt = (backend: Backend, result: 'connected' | 'refused' | 'timeout' | 'denied') => {
       if (trace === undefined) return;
       trace.policy = route?.describePolicy?.(backend);
-      trace.tried(backend, result);
+      trace.recordAttempt(backend, result);
     };
     return {
       backendFailed: (backend, error) => recordAttempt(backend, isConnectionRefused(error) ? 'refused' : 'timeout'),
@@ -76,7 +76,7 @@ export class RequestReports {
       },
       responseClosed: (isComplete) => {
         trace?.countBytes('sent', socket.bytesRead - (this.#bytesReadBefore.get(socket) ?? 0));
-        trace?.countBytes('received', socket.bytesWritten - writtenBefore);
+        trace?.countBytes('received', socket.bytesWritten - bytesWrittenBefore);
         this.#bytesReadBefore.set(socket, socket.bytesRead);
         if (outcome === undefined) trace?.end('reset', 'the client left before a pod answered');
         else if (outcome !== 'succeeded') trace?.giveUp(route ? undefined : 'no rule of an Ingress matches');

@@ -59,13 +59,13 @@ export class RouteTable {
         paths.push({
           path,
           isExact: pathType === 'Exact',
-          target: targetOf(ingress, backend, (host + path).slice(0, ruleLengthMax)),
+          target: buildTarget(ingress, backend, (host + path).slice(0, ruleLengthMax)),
         });
     }
     if (defaultBackend === undefined) return;
     const hosts = rules.length === 0 ? [''] : rules.map(({ host = '' }) => host.toLowerCase());
     for (const host of hosts)
-      this.#ensureHost(host).fallback ??= targetOf(ingress, defaultBackend, '(default backend)');
+      this.#ensureHost(host).fallback ??= buildTarget(ingress, defaultBackend, '(default backend)');
   }
 
   #ensureHost(name: string): HostRules {
@@ -90,7 +90,7 @@ function hasPrefix(path: string, prefix: string): boolean {
   return path === trimmed || path.startsWith(`${trimmed}/`);
 }
 
-function targetOf(ingress: Ingress, { service }: IngressBackend, rule: string): Target {
+function buildTarget(ingress: Ingress, { service }: IngressBackend, rule: string): Target {
   const { namespace = '' } = ingress.metadata;
   return {
     namespace,

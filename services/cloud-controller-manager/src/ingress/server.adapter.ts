@@ -39,7 +39,7 @@ export interface IngressServerOptions {
   /** For clients that name no host, and for hosts without a certificate. */
   readonly defaultCertificate: Certificate | undefined;
   /** Runs the callback as soon as `route` has current data. By default, the callback runs immediately. */
-  readonly whenRoutesReady?: ((then: () => void) => void) | undefined;
+  readonly whenRoutesReady?: ((callback: () => void) => void) | undefined;
   /** Returns undefined if no rule matches. */
   readonly findRoute: (host: string, path: string) => Route | undefined;
   /** Selects the certificate for the client's SNI name. Returns undefined to use the default certificate. */
@@ -84,12 +84,12 @@ export class IngressServer {
       const onResponse = ({ statusCode = 0 }: IncomingMessage) => this.#statusListeners.get(request)?.(statusCode);
       backendRequest.once('upgrade', onResponse).once('response', onResponse);
     });
-    const secure = createSecureServer({
+    const httpsServer = createSecureServer({
       maxHeaderSize,
       SNICallback: (name, done) => this.#selectCertificate(name, done),
       ...options.defaultCertificate,
     });
-    this.#servers = [createServer({ maxHeaderSize }), secure];
+    this.#servers = [createServer({ maxHeaderSize }), httpsServer];
     for (const server of this.#servers) this.#configureServer(server);
   }
 
@@ -109,7 +109,7 @@ export class IngressServer {
   }
 
   #configureServer(server: Server): void {
-    const { whenRoutesReady = (then) => then() } = this.#options;
+    const { whenRoutesReady = (callback) => callback() } = this.#options;
     rejectUnreadableRequests(server);
     server.maxConnections = connectionsMax;
     server.requestTimeout = 0; // No time limit for uploads. The headers timeout still applies.
@@ -119,12 +119,12 @@ export class IngressServer {
     });
     server.on('request', (request, response) => {
       this.#latestResponses.set(request.socket, response);
-      whenRoutesReady(() => void this.#serve(request, response));
+      whenRoutesReady(() => void this.#proxyRequest(request, response));
     });
     server.on('upgrade', (request, socket, head) => {
       if (isWebSocket(request)) {
         socket.on('error', () => socket.destroy());
-        whenRoutesReady(() => void this.#upgrade(request, socket, head));
+        whenRoutesReady(() => void this.#proxyWebSocket(request, socket, head));
         return;
       }
       const serveAsHttp = () => serveWithoutUpgrade(server, request, { socket, head });
@@ -141,7 +141,7 @@ export class IngressServer {
     });
   }
 
-  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #proxyRequest(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const route = this.#routeRequest(request);
     const errorResponse = findRoutingError(route);
     const report = this.#options.reports.start(request, route);
@@ -171,7 +171,7 @@ export class IngressServer {
     sendError(response, badGateway);
   }
 
-  async #upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
+  async #proxyWebSocket(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     const route = this.#routeRequest(request);
     const errorResponse = findRoutingError(route);
     const [target] = route === undefined ? [] : this.#roundRobin.next(route.service, route.backends);

@@ -50,7 +50,7 @@ export async function ensureIngressService(
 ): Promise<void> {
   if (existingService === undefined) await client.for<Service>(serviceKind).create(buildService(), callContext);
   const slices = client.for<EndpointSlice>(endpointSliceKind);
-  const desiredSlice = slice(server);
+  const desiredSlice = buildEndpointSlice(server);
   try {
     const existingSlice = await slices.get(namespace, name, callContext);
     const { ports: existingPorts, endpoints } = existingSlice;
@@ -93,7 +93,7 @@ export async function ensureNodePorts(
 }
 
 /** Deletes the Service and its endpoint. */
-export async function withdrawServer(client: Client, callContext: CallContext): Promise<void> {
+export async function deleteIngressService(client: Client, callContext: CallContext): Promise<void> {
   for (const kind of [serviceKind, endpointSliceKind])
     try {
       await client.for(kind).delete({ namespace, name }, {}, callContext);
@@ -110,12 +110,12 @@ function buildService(): Service {
     spec: {
       type: 'LoadBalancer',
       allocateLoadBalancerNodePorts: false,
-      ports: servicePorts.map(({ name: title, port }) => ({ name: title, port, protocol: 'TCP' })),
+      ports: servicePorts.map(({ name: portName, port }) => ({ name: portName, port, protocol: 'TCP' })),
     },
   };
 }
 
-function slice({ host, ...server }: ServerAddress): EndpointSlice {
+function buildEndpointSlice({ host, ...server }: ServerAddress): EndpointSlice {
   return {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',

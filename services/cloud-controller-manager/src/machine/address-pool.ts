@@ -54,7 +54,7 @@ export class AddressPool {
    * Returns the holder's address, allocating a free address if needed. Returns undefined if the pool is
    * exhausted.
    */
-  take(holder: string): string | undefined {
+  allocate(holder: string): string | undefined {
     const existingAddress = this.#addressesByHolder.get(holder);
     if (existingAddress !== undefined) return existingAddress;
     const usableCount = sizeOfCidr(this.#cidr) - 2;

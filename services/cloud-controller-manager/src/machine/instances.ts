@@ -2,7 +2,7 @@ import type { Node } from '@kubelab/api';
 import { currentValueOf, type MaybeLive, onChange } from '@kubelab/wire';
 import type { InstanceMetadata, Instances } from '../provider.js';
 
-const scheme = 'kubelab://';
+const providerIdPrefix = 'kubelab://';
 
 /**
  * Tells the cloud node controller which machines exist, based on the list of nodes that kubelab has started.
@@ -22,7 +22,7 @@ export class MachineInstances implements Instances {
   }
 
   getMetadata({ metadata: { name } }: Node): Promise<InstanceMetadata | undefined> {
-    const instanceMetadata = { providerId: `${scheme}${name}`, instanceType: 'kubelab' };
+    const instanceMetadata = { providerId: `${providerIdPrefix}${name}`, instanceType: 'kubelab' };
     return Promise.resolve(currentValueOf(this.#nodeNames).includes(name) ? instanceMetadata : undefined);
   }
 
@@ -32,7 +32,7 @@ export class MachineInstances implements Instances {
    */
   exists({ metadata: { name }, spec }: Node): Promise<boolean> {
     const nodeNames = currentValueOf(this.#nodeNames);
-    const isRemoved = spec?.providerID === `${scheme}${name}` && nodeNames.length > 0 && !nodeNames.includes(name);
+    const isRemoved = spec?.providerID === `${providerIdPrefix}${name}` && nodeNames.length > 0 && !nodeNames.includes(name);
     return Promise.resolve(!isRemoved);
   }
 }

@@ -142,7 +142,7 @@ function allocateAddress(pool: AddressPool, service: Service): string {
       throw new CloudError(`loadBalancerIP ${requestedIp} belongs to another Service`);
     return requestedIp;
   }
-  const address = pool.take(serviceIdOf(service));
+  const address = pool.allocate(serviceIdOf(service));
   if (address === undefined)
     throw new CloudError(`all addresses in ${range} are taken; delete a Service of type LoadBalancer`);
   return address;

@@ -43,7 +43,7 @@ const responseMsMax = 10_000;
  * Returns a port check for a cluster that runs in a network namespace. Load balancers listen outside that
  * namespace, so the check is delegated to `kubelab up` over a Unix socket.
  */
-export function tryPortThrough(socketPath: string): TryPort {
+export function createRemotePortCheck(socketPath: string): TryPort {
   return async (address, port, protocol) => {
     const path = `/try-port/${protocol}/${address}:${port}`;
     const request = get({ socketPath, path, agent: false, signal: AbortSignal.timeout(responseMsMax) });

@@ -76,13 +76,13 @@ async function createDisk(
   if (spec.volumeAttributesClassName) throw new CloudError('volumeAttributesClassName is not supported');
   if (allowedTopologies.length > 0)
     throw new CloudError('allowedTopologies is not supported: every node can attach every disk');
-  const source = resolveCloneSource(context, request.claim);
+  const sourceHandle = resolveCloneSource(context, request.claim);
   const { volume } = await context.csi.createVolume({
     name: request.name,
     capacityRange: { requiredBytes: Math.ceil(quantityValue(spec.resources?.requests?.storage)) },
     volumeCapabilities: [toVolumeCapability({ ...spec, mountOptions })],
     parameters,
-    volumeContentSource: source === undefined ? undefined : { volume: { volumeId: source } },
+    volumeContentSource: sourceHandle === undefined ? undefined : { volume: { volumeId: sourceHandle } },
   });
   if (volume === undefined) throw new CloudError('the driver returned no volume');
   return volume.volumeId;
@@ -96,13 +96,13 @@ function resolveCloneSource(
   context: VolumeContext,
   { metadata, spec }: PersistentVolumeClaim,
 ): string | undefined {
-  const source = spec?.dataSourceRef ?? spec?.dataSource;
-  if (source === undefined) return undefined;
-  if (source.kind !== claimKind.kind || source.apiGroup)
-    throw new CloudError(`a dataSource of kind ${source.kind} is not supported; only a claim can be cloned`);
+  const dataSource = spec?.dataSourceRef ?? spec?.dataSource;
+  if (dataSource === undefined) return undefined;
+  if (dataSource.kind !== claimKind.kind || dataSource.apiGroup)
+    throw new CloudError(`a dataSource of kind ${dataSource.kind} is not supported; only a claim can be cloned`);
   if ((spec?.dataSourceRef?.namespace || metadata.namespace) !== metadata.namespace)
     throw new CloudError('a dataSource in another namespace is not supported');
-  const sourceKey = `${metadata.namespace}/${source.name}`;
+  const sourceKey = `${metadata.namespace}/${dataSource.name}`;
   const claim = context.informer<PersistentVolumeClaim>(claimKind).get(sourceKey);
   if (claim === undefined) throw new CloudError(`the dataSource, claim ${sourceKey}, does not exist`);
   const volume = context.informer<PersistentVolume>(volumeKind).get(claim.spec?.volumeName ?? '');

@@ -32,10 +32,10 @@ export async function startVolumeControllers(
   const volumes = cloudContext.informer<PersistentVolume>(volumeKind);
   const attachments = cloudContext.informer<VolumeAttachment>(volumeAttachmentKind);
   const nodes = cloudContext.informer<Node>(nodeKind);
-  const synced = [attachments, nodes, cloudContext.informer(storageClassKind)].map((informer) =>
+  const informerSyncs = [attachments, nodes, cloudContext.informer(storageClassKind)].map((informer) =>
     informer.whenSynced(),
   );
-  await Promise.race([Promise.all(synced), waitForAbort(cloudContext.stopping)]);
+  await Promise.race([Promise.all(informerSyncs), waitForAbort(cloudContext.stopping)]);
   const csi = await disks.connect({
     hasNode: (name) => nodes.get(name) !== undefined,
     signal: cloudContext.stopping,

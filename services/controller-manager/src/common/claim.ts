@@ -35,13 +35,13 @@ export async function claimObjects<T extends KubeObject>(
     const { metadata } = object;
     const controller = controllerOf(object);
     if (controller !== undefined && controller.uid !== owner.metadata.uid) continue;
-    const selected = matchesSelector(selector, metadata.labels) && isMember?.(object) !== false;
+    const isSelected = matchesSelector(selector, metadata.labels) && isMember?.(object) !== false;
     if (controller !== undefined) {
-      if (selected) ownedObjects.push(object);
+      if (isSelected) ownedObjects.push(object);
       else if (!isOwnerTerminating) await release(context, claim, object, callContext);
       continue;
     }
-    if (isOwnerTerminating || !selected || metadata.deletionTimestamp !== undefined) continue;
+    if (isOwnerTerminating || !isSelected || metadata.deletionTimestamp !== undefined) continue;
     mayAdopt ??= ownerStillExists(context, claim, callContext);
     if (!(await mayAdopt)) continue;
     const adopted = await adopt(context, claim, object, callContext);

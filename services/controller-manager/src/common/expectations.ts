@@ -32,7 +32,7 @@ export class Expectations {
    * Returns the milliseconds until the expectations expire, or 0 if there are none. The expected events might
    * never arrive, so callers must reconcile again after this time.
    */
-  waitMs(ownerKey: string, nowMs: number): number {
+  remainingMs(ownerKey: string, nowMs: number): number {
     const expectation = this.#expectationsByOwner.get(ownerKey);
     if (expectation === undefined || (expectation.creations <= 0 && expectation.deletions.size === 0)) return 0;
     return Math.max(0, expectation.atMs + expectationTimeoutMs - nowMs);

@@ -73,7 +73,7 @@ export class LostPodTracker {
   /**
    * Marks a pod that its owner is about to delete on purpose, so that the deletion does not count as a loss.
    */
-  unwanted({ metadata }: Pod): void {
+  expectDeletion({ metadata }: Pod): void {
     this.#deletedByOwner.add(metadata.uid ?? '');
   }
 

@@ -22,7 +22,7 @@ const inFlightMax = 64;
  * In a burst of creations, only this many requests carry the trace context. Further spans would add cost in
  * every component, but no information.
  */
-const tracedMax = 16;
+const tracedRequestsMax = 16;
 
 /** Creates a pod from a template. Without `name`, the server generates one. */
 export function podFromTemplate(
@@ -88,7 +88,7 @@ async function deletePod(
 ): Promise<ApiError | undefined> {
   const { namespace, name, uid } = pod.metadata;
   const { trace } = callContext;
-  getLostPodTracker(context).unwanted(pod);
+  getLostPodTracker(context).expectDeletion(pod);
   try {
     await context.client.for<Pod>(podKind).delete({ namespace, name }, { preconditions: { uid } }, callContext);
     const message = `Deleted pod: ${name}`;
@@ -132,16 +132,16 @@ export async function slowStart<T>(
   create: (item: T, callContext: CallContext) => Promise<ApiError | undefined>,
   onNotCreated: () => void,
 ): Promise<ApiError | undefined> {
-  const { trace: _, ...untraced } = callContext;
+  const { trace: _, ...untracedContext } = callContext;
   const totalCount = items.length;
   for (let attemptedCount = 0, batchSizeMax = 1; attemptedCount < totalCount; ) {
-    const size = Math.min(batchSizeMax, totalCount - attemptedCount);
+    const batchSize = Math.min(batchSizeMax, totalCount - attemptedCount);
     const creations = items
-      .slice(attemptedCount, attemptedCount + size)
-      .map((item, index) => create(item, attemptedCount + index < tracedMax ? callContext : untraced));
+      .slice(attemptedCount, attemptedCount + batchSize)
+      .map((item, index) => create(item, attemptedCount + index < tracedRequestsMax ? callContext : untracedContext));
     const failures = (await Promise.all(creations)).filter((failure) => failure !== undefined);
     const [firstFailure] = failures;
-    attemptedCount += size;
+    attemptedCount += batchSize;
     batchSizeMax = Math.min(2 * batchSizeMax, inFlightMax);
     if (firstFailure === undefined) continue;
     const definiteFailures = failures.filter((failure) => !writeMayHaveExecuted(failure)).length;

@@ -138,8 +138,8 @@ async function createRevision(
     return await client.create(newRevision, callContext);
   } catch (error) {
     if (!(error instanceof ApiError) || error.reason !== 'AlreadyExists') throw error;
-    const taken = await client.get(namespace, name, callContext);
-    return isSameTemplate(templateOf(taken), owner.spec?.template) ? taken : undefined;
+    const existingRevision = await client.get(namespace, name, callContext);
+    return isSameTemplate(templateOf(existingRevision), owner.spec?.template) ? existingRevision : undefined;
   }
 }
 
@@ -150,10 +150,10 @@ async function createRevision(
 export async function truncateHistory(
   context: ControllerContext,
   owner: RevisionOwner,
-  { unused, counted }: { readonly unused: readonly ControllerRevision[]; readonly counted: number },
+  { unusedRevisions, counted }: { readonly unusedRevisions: readonly ControllerRevision[]; readonly counted: number },
   callContext: CallContext,
 ): Promise<void> {
-  const excessRevisions = unused.slice(0, Math.max(0, counted - (owner.spec?.revisionHistoryLimit ?? 10)));
+  const excessRevisions = unusedRevisions.slice(0, Math.max(0, counted - (owner.spec?.revisionHistoryLimit ?? 10)));
   for (const { metadata } of excessRevisions) {
     const { namespace, name, uid } = metadata;
     const client = context.client.for(controllerRevisionKind);

@@ -52,7 +52,7 @@ export const garbageCollector: Controller = {
         graph.watchKind(kind);
         graph.revisitDependentsOf(kind);
       },
-      went: (kind) => {
+      removed: (kind) => {
         context.release(kind);
         graph.removeKind(kind);
       },

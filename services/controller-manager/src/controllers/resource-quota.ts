@@ -19,12 +19,12 @@ import type { Controller, ControllerContext } from '../controller.js';
 import { watchCustomKinds } from '../custom-kinds.js';
 
 /** Several deletions within this time cause a single recount. */
-const settleMs = 100;
+const debounceMs = 100;
 /** The interval of full recounts, which find changes that caused no watch event. */
 const resyncMs = 300_000;
 
 /** Kinds that are always watched, because most quotas depend on them. */
-const watched = kinds.filter(
+const alwaysWatchedKinds = kinds.filter(
   ({ group, resource }) =>
     group === '' &&
     [
@@ -53,22 +53,22 @@ export const resourceQuotaController: Controller = {
     const watchUsage = follower(context, (namespace, kind) => {
       for (const quota of quotas.list())
         if (quota.metadata.namespace === namespace && limitsKind(quota, kind))
-          queue.addAfter(keyOf(quota), settleMs);
+          queue.addAfter(keyOf(quota), debounceMs);
     });
-    for (const kind of watched) watchUsage(kind);
-    const served = new Set(kindsOf(context.world));
+    for (const kind of alwaysWatchedKinds) watchUsage(kind);
+    const servedKinds = new Set(kindsOf(context.world));
     const limitedKindsOf = (quota: ResourceQuota) =>
-      [...served].filter((kind) => kind.namespaced && limitsKind(quota, kind));
+      [...servedKinds].filter((kind) => kind.namespaced && limitsKind(quota, kind));
     const enqueueQuotasFor = (kind: KindInfo) => {
       for (const quota of quotas.list()) if (limitsKind(quota, kind)) queue.add(keyOf(quota));
     };
     watchCustomKinds(context, {
       added: (kind) => {
-        served.add(kind);
+        servedKinds.add(kind);
         enqueueQuotasFor(kind);
       },
-      went: (kind) => {
-        served.delete(kind);
+      removed: (kind) => {
+        servedKinds.delete(kind);
         context.release(kind);
       },
     });
@@ -147,7 +147,7 @@ async function recountUsage(
   } catch (error) {
     if (isNotFound(error)) return undefined;
     // An object was admitted in the meantime, so count again.
-    if (error instanceof ApiError && error.reason === 'Conflict') return { requeueAfterMs: settleMs };
+    if (error instanceof ApiError && error.reason === 'Conflict') return { requeueAfterMs: debounceMs };
     throw error;
   }
   return { requeueAfterMs: resyncMs };

@@ -68,7 +68,7 @@ export interface RequestOptions {
   readonly body?: unknown;
   readonly contentType?: string;
   readonly accept?: string;
-  /** W3C trace context. With `sampledTraceparent()` every component records spans for this request. */
+  /** W3C trace context. With `createSampledTrace()` every component records spans for this request. */
   readonly traceparent?: string;
   readonly signal?: AbortSignal;
 }
@@ -86,7 +86,7 @@ export async function request(path: string, options: RequestOptions = {}): Promi
     traceparent,
     signal,
   } = options;
-  const response = await transport.fetch(urlOf(path, options.query), {
+  const response = await transport.fetch(buildUrl(path, options.query), {
     method,
     headers: {
       accept,
@@ -112,7 +112,7 @@ async function readApiError(response: Response): Promise<ApiError> {
   }
 }
 
-function urlOf(path: string, query: RequestOptions['query'] = {}): string {
+function buildUrl(path: string, query: RequestOptions['query'] = {}): string {
   const parameters = Object.entries(query).flatMap(([name, value]) =>
     value === undefined ? [] : [[name, String(value)]],
   );
@@ -164,7 +164,7 @@ export function patch<T extends KubeObject>(
 /**
  * How many input frames (mostly keystrokes) are buffered while the socket connects. Further input is dropped.
  */
-const typedAheadMax = 1_000;
+const pendingInputMax = 1_000;
 
 export interface ExecHandlers {
   /** `stream` is 1 for stdout and 2 for stderr. */
@@ -198,19 +198,19 @@ export function exec(
   for (const part of options.command) query.append('command', part);
   const socket = transport.openSocket(`${path}/exec?${query}`, ['v5.channel.k8s.io', 'v4.channel.k8s.io']);
   socket.binaryType = 'arraybuffer';
-  const typedAhead: Uint8Array<ArrayBuffer>[] = [];
+  const pendingInput: Uint8Array<ArrayBuffer>[] = [];
   socket.addEventListener('open', () => {
-    for (const frame of typedAhead.splice(0)) socket.send(frame);
+    for (const frame of pendingInput.splice(0)) socket.send(frame);
   });
   const encoder = new TextEncoder();
   let exitStatus: { message: string; code: number | null } | undefined;
-  const send = (channel: number, data: Uint8Array) => {
+  const sendFrame = (channel: number, data: Uint8Array) => {
     const frame = new Uint8Array(data.length + 1);
     frame[0] = channel;
     frame.set(data, 1);
     if (socket.readyState === WebSocket.OPEN) socket.send(frame);
-    else if (socket.readyState === WebSocket.CONNECTING && typedAhead.length < typedAheadMax)
-      typedAhead.push(frame);
+    else if (socket.readyState === WebSocket.CONNECTING && pendingInput.length < pendingInputMax)
+      pendingInput.push(frame);
   };
   socket.addEventListener('message', ({ data }: MessageEvent<ArrayBuffer>) => {
     const bytes = new Uint8Array(data);
@@ -229,8 +229,8 @@ export function exec(
     handlers.onClose(message, code);
   });
   return {
-    write: (text) => send(0, encoder.encode(text)),
-    resize: (columns, rows) => send(4, encoder.encode(JSON.stringify({ Width: columns, Height: rows }))),
+    write: (text) => sendFrame(0, encoder.encode(text)),
+    resize: (columns, rows) => sendFrame(4, encoder.encode(JSON.stringify({ Width: columns, Height: rows }))),
     close: () => socket.close(),
   };
 }
@@ -288,7 +288,7 @@ export function followStream<T>(
 }
 
 /** Creates a trace that every component records. It can be viewed at `#/traces/ID`. */
-export function sampledTraceparent(): { readonly traceparent: string; readonly traceId: string } {
+export function createSampledTrace(): { readonly traceparent: string; readonly traceId: string } {
   const randomHex = (byteCount: number) =>
     Array.from(crypto.getRandomValues(new Uint8Array(byteCount)), (byte) =>
       byte.toString(16).padStart(2, '0'),

@@ -4,9 +4,9 @@ import './styles/frame.css';
 import { type LazyModule, LazyView, preloadView } from './lazy.js';
 import { LabNotice } from './learn/lab-notice.js';
 import { guidePath, hasOnlyCustomMaterial, isGuideRoute } from './learn/open-guide.js';
-import { components, socketState, startLive } from './live/live.js';
+import { components, socketState, connectLiveData } from './live/live.js';
 import { ServiceHealth } from './live/service-health.js';
-import { tab } from './tab/tab.js';
+import { browserCluster } from './tab/tab.js';
 import './live/happenings.js';
 import './live/raft/history.js';
 import { ClusterBanner } from './live/cluster-banner.js';
@@ -18,34 +18,34 @@ import { setTheme, type Theme, theme } from './theme.js';
 import { Icon } from './ui/icon.js';
 import { Notice } from './ui/notice.js';
 import type { MenuEntry, View } from './view.js';
-import { menu, viewOf } from './views.js';
+import { menu, findView } from './views.js';
 
 const lazyGuide: LazyModule = { title: 'The guide', load: () => import('./learn/guide.js') };
-const startup: LazyModule = { title: 'The cluster', load: () => import('./workbench/startup.js') };
-const workbench: LazyModule = { title: 'The terminal', load: () => import('./workbench/workbench.js') };
+const lazyStartup: LazyModule = { title: 'The cluster', load: () => import('./workbench/startup.js') };
+const lazyWorkbench: LazyModule = { title: 'The terminal', load: () => import('./workbench/workbench.js') };
 
 /**
  * True while the in-browser cluster is starting or replaying, or after it has failed. Guides remain readable.
  */
 const isClusterUnavailable = computed(
-  () => tab.value !== undefined && (session.value === undefined || tab.value.phase.value.type !== 'ready'),
+  () => browserCluster.value !== undefined && (session.value === undefined || browserCluster.value.phase.value.type !== 'ready'),
 );
 
 /** The dashboard's root component: navigation, an optional guide and the current view. */
 export function App() {
   useEffect(() => {
-    if (tab.value === undefined) return;
-    preloadView(workbench);
+    if (browserCluster.value === undefined) return;
+    preloadView(lazyWorkbench);
     if (location.hash === '') navigate(hasOnlyCustomMaterial ? '#/exercises' : '#/start', { replace: true });
   }, []);
   useEffect(() => {
-    if (session.value?.operator === true) startLive();
-    if (session.value && tab.value === undefined) followApiHealth();
+    if (session.value?.operator === true) connectLiveData();
+    if (session.value && browserCluster.value === undefined) followApiHealth();
   }, [session.value]);
-  if (session.value === undefined && tab.value === undefined) return <div class="loading" aria-busy="true" />;
+  if (session.value === undefined && browserCluster.value === undefined) return <div class="loading" aria-busy="true" />;
   if (session.value === null) return <SignIn />;
-  const guideView = guidePath.value === undefined ? undefined : viewOf(guidePath.value);
-  const showsGuide = guideView !== undefined && unavailableNotice(guideView) === undefined;
+  const guideView = guidePath.value === undefined ? undefined : findView(guidePath.value);
+  const showsGuide = guideView !== undefined && unavailableNoticeFor(guideView) === undefined;
   return (
     <div class={`frame ${showsGuide ? 'frame-guided' : ''}`}>
       <button type="button" class="skip button" onClick={() => document.getElementById('main')?.focus()}>
@@ -59,12 +59,12 @@ export function App() {
       ) : null}
       {isClusterUnavailable.value ? (
         <main id="main" class="content startup prose" tabIndex={-1}>
-          <LazyView view={startup} />
+          <LazyView view={lazyStartup} />
         </main>
       ) : (
         <Content />
       )}
-      {tab.value === undefined || isClusterUnavailable.value ? null : <LazyView view={workbench} />}
+      {browserCluster.value === undefined || isClusterUnavailable.value ? null : <LazyView view={lazyWorkbench} />}
     </div>
   );
 }
@@ -103,13 +103,13 @@ function Logo() {
 }
 
 const currentMenuEntry = computed(() => {
-  const view = viewOf(route.value.path);
+  const view = findView(route.value.path);
   return menu.find((entry) => view !== undefined && entry.views.includes(view));
 });
 
 /** Returns the link of a menu entry: its first view that is available to this user in this cluster. */
-function targetOf({ views }: MenuEntry): string {
-  return `#${(views.find((view) => unavailableNotice(view) === undefined) ?? views[0])?.path}`;
+function menuLinkOf({ views }: MenuEntry): string {
+  return `#${(views.find((view) => unavailableNoticeFor(view) === undefined) ?? views[0])?.path}`;
 }
 
 function Navigation() {
@@ -122,7 +122,7 @@ function Navigation() {
         {menu.map((entry) => (
           <li key={entry.title}>
             <a
-              href={targetOf(entry)}
+              href={menuLinkOf(entry)}
               title={entry.tooltip}
               aria-current={currentMenuEntry.value === entry ? 'page' : undefined}
             >
@@ -150,9 +150,9 @@ function Health() {
     if (socketState.value === 'closed') return { tone: 'bad', words: 'Connection lost' };
     const allComponents = components.value;
     if (allComponents.length === 0) return { tone: 'plain', words: 'Connecting' };
-    const unready = allComponents.filter(({ ready }) => !ready);
-    if (unready.length === 0) return { tone: 'good', words: `${allComponents.length} components ready` };
-    const unreadyNames = unready.map(({ name }) => name);
+    const unreadyComponents = allComponents.filter(({ ready }) => !ready);
+    if (unreadyComponents.length === 0) return { tone: 'good', words: `${allComponents.length} components ready` };
+    const unreadyNames = unreadyComponents.map(({ name }) => name);
     return {
       tone: 'bad',
       words: unreadyNames.length > 2 ? `${unreadyNames.length} components not ready` : `${unreadyNames.join(', ')} not ready`,
@@ -181,7 +181,7 @@ function ThemeSwitch() {
 }
 
 function Content() {
-  const view = viewOf(route.value.path);
+  const view = findView(route.value.path);
   useEffect(() => {
     document.title = view === undefined ? 'kubelab' : `${view.title} · kubelab`;
   }, [view]);
@@ -194,7 +194,7 @@ function Content() {
       {view === undefined ? (
         <NotFound />
       ) : (
-        (unavailableNotice(view) ?? <LazyView key={view.path} view={view} />)
+        (unavailableNoticeFor(view) ?? <LazyView key={view.path} view={view} />)
       )}
     </main>
   );
@@ -220,7 +220,7 @@ function ViewTabs({ current }: { readonly current: View | undefined }) {
 
 function isViewEnabled(view: View): boolean {
   if (hasOnlyCustomMaterial && ['/start', '/course'].includes(view.path)) return false;
-  return view.needsBrowserCluster !== true || tab.value !== undefined;
+  return view.needsBrowserCluster !== true || browserCluster.value !== undefined;
 }
 
 function NotFound() {
@@ -232,7 +232,7 @@ function NotFound() {
 }
 
 /** Returns a notice if the view is unavailable to this user or in this cluster. */
-function unavailableNotice(view: View) {
+function unavailableNoticeFor(view: View) {
   if (!isViewEnabled(view)) return <NotFound />;
   if (view.requiredService !== undefined && session.value?.isTestCluster === true)
     return (
@@ -241,7 +241,7 @@ function unavailableNotice(view: View) {
         <a href="#/objects">Go to the objects</a>
       </Notice>
     );
-  if (view.isForOperators === true && tab.value === undefined && session.value?.operator !== true)
+  if (view.isForOperators === true && browserCluster.value === undefined && session.value?.operator !== true)
     return (
       <Notice title="Only operators can see the live views">
         You are {session.value?.user}, and this user is not in the group <code>kubelab:operators</code>.{' '}

@@ -34,8 +34,8 @@ export function openServerSocket(path: string, protocols: readonly string[] = []
   ]);
 }
 
-export function storeSession(session: string): void {
-  localStorage.setItem(storageKey, session);
+export function storeSession(sessionToken: string): void {
+  localStorage.setItem(storageKey, sessionToken);
 }
 
 /** Removes the session of a rejected request, unless another tab has signed in since then. */

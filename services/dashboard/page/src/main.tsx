@@ -10,14 +10,14 @@ import { reloadAfterFailedLoad } from './second-try.js';
 import { loadSession } from './session.js';
 import { startTab } from './tab/start.js';
 import { startTheme } from './theme.js';
-import { viewOf } from './views.js';
+import { findView } from './views.js';
 
 reloadAfterFailedLoad();
 // `kubelab site` adds this element to a static build, in which the cluster runs inside the browser tab.
 const buildHash = document.querySelector<HTMLMetaElement>('meta[name=kubelab-tab]')?.content;
 // Load the session and the first view in parallel.
 void (buildHash === undefined ? loadSession() : startTab(buildHash).then(loadSession));
-preloadView(viewOf(route.value.path));
+preloadView(findView(route.value.path));
 startTheme();
 const root = document.getElementById('app');
 if (root === null) throw new Error('index.html has no element #app');

@@ -5,7 +5,7 @@ import { computed, signal } from '@preact/signals';
  * sent to the server, so the page can be served from any path.
  */
 export interface Route {
-  /** `/objects/pods/default/web`, never empty. segments() decodes its parts. */
+  /** `/objects/pods/default/web`, never empty. pathSegments() decodes its parts. */
   readonly path: string;
   readonly query: URLSearchParams;
 }
@@ -21,7 +21,7 @@ export const route = computed<Route>(() => {
 });
 
 /** Returns the decoded parts of the path below `prefix`. */
-export function segments(path: string, prefix: string): string[] {
+export function pathSegments(path: string, prefix: string): string[] {
   const rawSegments = path.slice(prefix.length).split('/');
   return rawSegments.filter((part) => part !== '').map(decodeURIComponent);
 }

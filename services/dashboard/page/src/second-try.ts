@@ -6,8 +6,8 @@ const reloadDelayMs = 1_000;
  * repeat a failed import.
  */
 export function reloadAfterFailedLoad(): void {
-  const [visit] = performance.getEntriesByType('navigation');
-  if (visit instanceof PerformanceNavigationTiming && visit.type === 'reload') return;
+  const [navigationEntry] = performance.getEntriesByType('navigation');
+  if (navigationEntry instanceof PerformanceNavigationTiming && navigationEntry.type === 'reload') return;
   let hasInteracted = false;
   const onInteraction = () => {
     hasInteracted = true;

@@ -5,12 +5,12 @@ export type Theme = 'system' | 'light' | 'dark';
 const storageKey = 'kubelab-theme';
 const prefersDark = matchMedia('(prefers-color-scheme: dark)');
 
-function stored(): Theme {
+function readStoredTheme(): Theme {
   const value = localStorage.getItem(storageKey);
   return value === 'light' || value === 'dark' ? value : 'system';
 }
 
-export const theme = signal<Theme>(stored());
+export const theme = signal<Theme>(readStoredTheme());
 /** The theme in use, with `system` resolved. Canvases read their colours again when it changes. */
 export const effectiveTheme = signal<'light' | 'dark'>('light');
 

@@ -139,7 +139,7 @@ export const menu: readonly MenuEntry[] = [
 const views = menu.flatMap((entry) => entry.views);
 
 /** Returns the view with the longest matching path. */
-export function viewOf(path: string): View | undefined {
+export function findView(path: string): View | undefined {
   const matches = views.filter(
     (view) => view.path === path || (view.path !== '/' && path.startsWith(`${view.path}/`)),
   );

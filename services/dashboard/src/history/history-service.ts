@@ -68,7 +68,7 @@ async function differencesBetween({ store, query }: HistorySources, fields: Json
   const isRevision = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) > 0;
   if (!isRevision(from) || !isRevision(to))
     throw new WireError('invalidArgument', "'from' and 'to' must be revisions of the store");
-  const differences = await unlessUnavailable(storeDifferences(store, { from, to, namespace }));
+  const differences = await ignoreUnavailable(storeDifferences(store, { from, to, namespace }));
   return differences === undefined ? query('differences', fields) : { differences };
 }
 
@@ -82,8 +82,8 @@ async function readObjectAt({ world, store, query }: HistorySources, fields: Jso
   if (typeof revision !== 'number' || !Number.isSafeInteger(revision) || revision < 1)
     throw new WireError('invalidArgument', "'revision' must be a revision of the store");
   const key = Buffer.from(keyOf(location));
-  const stored = await queryStore(world, (signal) => store.range({ key, revision }, { signal }));
-  if (stored === undefined) {
+  const rangeResponse = await queryStore(world, (signal) => store.range({ key, revision }, { signal }));
+  if (rangeResponse === undefined) {
     const { change, object, modRevision } = (await query('object', {
       ...location,
       revision,
@@ -94,7 +94,7 @@ async function readObjectAt({ world, store, query }: HistorySources, fields: Jso
       'neither the store nor the history has the object at that revision',
     );
   }
-  const [kv] = stored.kvs;
+  const [kv] = rangeResponse.kvs;
   if (kv === undefined) return { revision };
   const object = parseStoredObject(location, kv.value);
   const metadata = { ...propertiesOf(object.metadata), resourceVersion: String(kv.modRevision) };
@@ -111,17 +111,17 @@ function parseStoredObject(location: ObjectLocation, value: Uint8Array): JsonObj
   }
 }
 
-/** Like `unlessUnavailable`, but does not wait long for a store without a quorum. */
+/** Like `ignoreUnavailable`, but does not wait long for a store without a quorum. */
 async function queryStore<T>(
   world: World,
   read: (signal: AbortSignal) => Promise<T>,
 ): Promise<T | undefined> {
-  const result = await withQueryTimeout(world, (signal) => unlessUnavailable(read(signal)));
+  const result = await withQueryTimeout(world, (signal) => ignoreUnavailable(read(signal)));
   return 'value' in result ? result.value : undefined;
 }
 
 /** Returns undefined if the store is down or has compacted the revision. */
-async function unlessUnavailable<T>(storeCall: Promise<T>): Promise<T | undefined> {
+async function ignoreUnavailable<T>(storeCall: Promise<T>): Promise<T | undefined> {
   try {
     return await storeCall;
   } catch (error) {

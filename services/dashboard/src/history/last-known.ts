@@ -39,9 +39,9 @@ async function buildLastKnownTable(
   queryHistory: HistorySources['query'],
   request: Readonly<Record<string, unknown>>,
 ) {
-  const [, group = '', version = '', namespace, resource] = collectionPathPattern.exec(textOf(request.path)) ?? [];
+  const [, group = '', version = '', namespace, resource] = collectionPathPattern.exec(requireString(request.path)) ?? [];
   if (resource === undefined) throw new WireError('invalidArgument', "'path' must be the API path of a list");
-  const { labels, fields } = selectorsOf(request);
+  const { labels, fields } = parseSelectors(request);
   const { items, asOfMs, isComplete } = (await queryHistory('objects', {
     group,
     resource,
@@ -51,14 +51,14 @@ async function buildLastKnownTable(
   const columns = ((kind && builtInOf(kind)?.columns) ?? [nameColumn, ageColumn]).filter(
     ({ isUnlisted }) => !isUnlisted,
   );
-  const selected = items.filter(
+  const matchingObjects = items.filter(
     (object) =>
       matchesAll(labels, object.metadata.labels) && matchesFields(fields, object, kind === undefined),
   );
   return {
     kind: 'Table',
     columnDefinitions: columns.map(({ name, type = 'string', priority = 0 }) => ({ name, type, priority })),
-    rows: selected.map((object) => ({
+    rows: matchingObjects.map((object) => ({
       cells: columns.map(({ cell }) => cell(object, asOfMs ?? Number.NaN)),
       object,
     })),
@@ -67,17 +67,17 @@ async function buildLastKnownTable(
   };
 }
 
-function textOf(value: unknown = ''): string {
+function requireString(value: unknown = ''): string {
   if (typeof value !== 'string')
     throw new WireError('invalidArgument', 'the path and the selectors must be strings');
   return value;
 }
 
-function selectorsOf({ labelSelector, fieldSelector }: Readonly<Record<string, unknown>>) {
+function parseSelectors({ labelSelector, fieldSelector }: Readonly<Record<string, unknown>>) {
   try {
     return {
-      labels: parseLabelSelector(textOf(labelSelector)),
-      fields: parseFieldSelector(textOf(fieldSelector)),
+      labels: parseLabelSelector(requireString(labelSelector)),
+      fields: parseFieldSelector(requireString(fieldSelector)),
     };
   } catch (error) {
     throw error instanceof ApiError ? new WireError('invalidArgument', error.message) : error;

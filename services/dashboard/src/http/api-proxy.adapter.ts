@@ -60,11 +60,11 @@ export interface ApiProxy {
    * Forwards a request to an apiserver as the signed-in user. Responds with 503 (a Status) if none can be
    * reached.
    */
-  serve(request: IncomingMessage, response: ServerResponse, path: string, visitor: Identity): Promise<void>;
+  serve(request: IncomingMessage, response: ServerResponse, path: string, impersonation: Identity): Promise<void>;
   /**
    * Forwards exec, attach and port-forward. After the apiserver's 101, both sockets are connected directly.
    */
-  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, path: string, visitor: Identity): void;
+  upgrade(request: IncomingMessage, socket: Duplex, head: Buffer, path: string, impersonation: Identity): void;
   /**
    * Closes all connections to an apiserver that no longer responds. They would otherwise stay open
    * without data. The clients then use another apiserver.
@@ -76,7 +76,7 @@ export interface ApiProxy {
 interface Target {
   readonly path: string;
   /** The Impersonate-* headers with the user's identity. */
-  readonly visitor: OutgoingHttpHeaders;
+  readonly impersonation: OutgoingHttpHeaders;
   readonly address: Address;
   /** The number of previous attempts. */
   readonly attempt: number;
@@ -90,7 +90,7 @@ interface Target {
  */
 const acceptParameter = 'kubelab.accept';
 
-function withAccept(path: string): Pick<Target, 'path' | 'accept'> {
+function extractAcceptParameter(path: string): Pick<Target, 'path' | 'accept'> {
   const url = new URL(path, 'https://apiserver');
   const accept = url.searchParams.get(acceptParameter);
   if (accept === null) return { path };
@@ -106,8 +106,8 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
   const pool = new UpstreamPool(options);
   return {
     serve: async (request, response, path, identity) => {
-      const visitor = impersonationHeaders(identity);
-      if (visitor === undefined)
+      const impersonation = impersonationHeaders(identity);
+      if (impersonation === undefined)
         return sendFailureStatus(response, { code: 403, reason: 'Forbidden', message: cannotImpersonateMessage });
       const body = await readBody(request);
       const address = pool.preferredAddress;
@@ -118,17 +118,17 @@ export function createApiProxy(options: ApiProxyOptions): ApiProxy {
           reason: 'ServiceUnavailable',
           message: 'the cluster has no apiserver',
         });
-      else pool.forward(request, response, { path, visitor, address, attempt: 0 }, body);
+      else pool.forward(request, response, { path, impersonation, address, attempt: 0 }, body);
     },
     upgrade: (request, socket, head, path, identity) => {
-      const visitor = impersonationHeaders(identity);
-      if (visitor === undefined) {
+      const impersonation = impersonationHeaders(identity);
+      if (impersonation === undefined) {
         socket.end('HTTP/1.1 403 Forbidden\r\nconnection: close\r\ncontent-length: 0\r\n\r\n');
         return;
       }
       const address = pool.preferredAddress;
       if (address === undefined) socket.destroy();
-      else pool.forwardUpgrade(request, socket, head, { ...withAccept(path), visitor, address, attempt: 0 });
+      else pool.forwardUpgrade(request, socket, head, { ...extractAcceptParameter(path), impersonation, address, attempt: 0 });
     },
     disconnectFrom: (address) => pool.disconnectFrom(address),
     close: () => pool.close(),
@@ -165,7 +165,7 @@ class UpstreamPool {
 
   disconnectFrom(address: Address): void {
     if (isSameAddress(address, this.preferredAddress)) this.#lastResponsive = this.#nextAddress(address);
-    for (const [socket, to] of this.#sockets) if (isSameAddress(address, to)) socket.destroy();
+    for (const [socket, socketAddress] of this.#sockets) if (isSameAddress(address, socketAddress)) socket.destroy();
   }
 
   forward(request: IncomingMessage, response: ServerResponse, target: Target, body: Buffer): void {
@@ -230,18 +230,18 @@ class UpstreamPool {
 
   #createRequest(
     request: IncomingMessage,
-    { path, visitor, address, accept }: Target,
+    { path, impersonation, address, accept }: Target,
     upgrade?: string,
   ): ClientRequest {
     const { tls } = this.#options;
-    const headers = { ...buildUpstreamHeaders(request, visitor), ...(accept === undefined ? {} : { accept }) };
+    const headers = { ...buildUpstreamHeaders(request, impersonation), ...(accept === undefined ? {} : { accept }) };
     const { caPem: ca, certPem: cert, keyPem: key } = tls;
     const commonOptions = { ...address, method: request.method, path };
-    const upgrading = { ...headers, connection: 'Upgrade', upgrade };
+    const upgradeHeaders = { ...headers, connection: 'Upgrade', upgrade };
     const upstream =
       upgrade === undefined
         ? httpsRequest({ ...commonOptions, agent: this.#agent, headers })
-        : httpsRequest({ ...commonOptions, agent: false, ca, cert, key, headers: upgrading });
+        : httpsRequest({ ...commonOptions, agent: false, ca, cert, key, headers: upgradeHeaders });
     upstream.on('socket', (socket) => this.#trackSocket(socket, address));
     return upstream;
   }
@@ -299,7 +299,7 @@ function watchDial(upstream: ClientRequest): { connected: boolean } {
   return dial;
 }
 
-function buildUpstreamHeaders(request: IncomingMessage, visitor: OutgoingHttpHeaders): OutgoingHttpHeaders {
+function buildUpstreamHeaders(request: IncomingMessage, impersonation: OutgoingHttpHeaders): OutgoingHttpHeaders {
   const forwardedHeaders = Object.entries(request.headers).filter(
     ([name]) => !droppedRequestHeaders.has(name) && !name.startsWith('impersonate-'),
   );
@@ -308,7 +308,7 @@ function buildUpstreamHeaders(request: IncomingMessage, visitor: OutgoingHttpHea
     ...(request.headers['content-length'] === undefined
       ? {}
       : { 'content-length': request.headers['content-length'] }),
-    ...visitor,
+    ...impersonation,
   };
 }
 
@@ -329,9 +329,9 @@ function responseHeadersOf({ headers }: IncomingMessage): OutgoingHttpHeaders {
 }
 
 function serializeHeaders(response: IncomingMessage): string {
-  const upgraded = response.headers.upgrade === undefined ? '' : 'connection: Upgrade\r\n';
+  const connectionHeader = response.headers.upgrade === undefined ? '' : 'connection: Upgrade\r\n';
   const lines = Object.entries(responseHeadersOf(response)).filter(([name]) => name !== 'content-length');
-  return `${upgraded}${lines.map(([name, value]) => `${name}: ${String(value)}\r\n`).join('')}`;
+  return `${connectionHeader}${lines.map(([name, value]) => `${name}: ${String(value)}\r\n`).join('')}`;
 }
 
 /** Returns undefined if the body exceeds the apiserver's own limit. */

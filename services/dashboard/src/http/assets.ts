@@ -11,7 +11,7 @@ export interface Asset {
   readonly bytes: Readonly<Partial<Record<Encoding, Uint8Array>>>;
 }
 
-const types: Readonly<Record<string, string>> = {
+const contentTypes: Readonly<Record<string, string>> = {
   css: 'text/css; charset=utf-8',
   html: 'text/html; charset=utf-8',
   js: 'text/javascript; charset=utf-8',
@@ -24,17 +24,17 @@ const types: Readonly<Record<string, string>> = {
  * Reads the dashboard's built static files into a map by URL path, including the compressed versions from
  * scripts/build/page.mjs. Empty if the dashboard was not built.
  */
-export async function loadAssets(world: World, site: string): Promise<ReadonlyMap<string, Asset>> {
+export async function loadAssets(world: World, siteDir: string): Promise<ReadonlyMap<string, Asset>> {
   const assets = new Map<string, Asset>();
-  if (!(await world.disk.exists(`${site}/index.html`))) return assets;
+  if (!(await world.disk.exists(`${siteDir}/index.html`))) return assets;
   for (const folder of ['', 'assets/']) {
-    const fileNames = await world.disk.list(`${site}/${folder}`);
+    const fileNames = await world.disk.list(`${siteDir}/${folder}`);
     for (const name of fileNames) {
-      const type = types[name.split('.').at(-1) ?? ''];
+      const type = contentTypes[name.split('.').at(-1) ?? ''];
       if (type === undefined) continue;
       const readVariant = async (suffix: string) =>
         fileNames.includes(`${name}${suffix}`)
-          ? world.disk.readFile(`${site}/${folder}${name}${suffix}`)
+          ? world.disk.readFile(`${siteDir}/${folder}${name}${suffix}`)
           : undefined;
       const [identity, br, gzip] = [await readVariant(''), await readVariant('.br'), await readVariant('.gz')];
       if (identity === undefined) continue;

@@ -11,7 +11,7 @@ const bearerProtocolPrefix = 'base64url.bearer.authorization.k8s.io.';
  * Returns the session token from the header `Authorization: Bearer` or from a WebSocket subprotocol. Removes
  * the subprotocol from the request, because it must neither be selected nor forwarded to the apiserver.
  */
-export function takeBearer({ headers }: CredentialRequest): string | undefined {
+export function extractBearerToken({ headers }: CredentialRequest): string | undefined {
   const [, token] = /^Bearer +(\S+)$/i.exec(headers.authorization ?? '') ?? [];
   const offeredProtocols = (headers['sec-websocket-protocol'] ?? '').split(',').map((protocol) => protocol.trim());
   const tokenProtocol = offeredProtocols.find((protocol) => protocol.startsWith(bearerProtocolPrefix));

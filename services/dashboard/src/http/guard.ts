@@ -6,10 +6,10 @@
  */
 export interface RequestFacts {
   readonly method: string;
-  readonly secure: boolean;
+  readonly isHttps: boolean;
   readonly host: string;
   readonly origin: string | undefined;
-  readonly upgrade: boolean;
+  readonly isUpgrade: boolean;
   /** Whether the client presented a valid certificate. Such a client may omit the Origin header. */
   readonly hasCertificate: boolean;
 }
@@ -19,14 +19,14 @@ const loopbackHosts: ReadonlySet<string> = new Set(['127.0.0.1', 'localhost', '[
 
 /** Returns why the request is rejected, or undefined if its origin is acceptable. */
 export function rejectionReason(facts: RequestFacts): string | undefined {
-  const { method, secure, host, origin, upgrade, hasCertificate } = facts;
-  if (!secure && !loopbackHosts.has(host.replace(/:\d+$/, '')))
+  const { method, isHttps, host, origin, isUpgrade, hasCertificate } = facts;
+  if (!isHttps && !loopbackHosts.has(host.replace(/:\d+$/, '')))
     return `'${host}' is not a local host name: over plain HTTP, the dashboard accepts only local browsers`;
-  const expectedOrigin = `${secure ? 'https' : 'http'}://${host}`;
+  const expectedOrigin = `${isHttps ? 'https' : 'http'}://${host}`;
   if (origin !== undefined && origin !== expectedOrigin)
     return `requests from ${origin} are not allowed; the dashboard's origin is ${expectedOrigin}`;
-  const wantsOrigin = upgrade || !safeMethods.has(method);
-  if (wantsOrigin && origin === undefined && !hasCertificate)
+  const requiresOrigin = isUpgrade || !safeMethods.has(method);
+  if (requiresOrigin && origin === undefined && !hasCertificate)
     return 'a request that changes something, or opens a WebSocket, must have an Origin';
   return undefined;
 }

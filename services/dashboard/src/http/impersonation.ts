@@ -1,4 +1,4 @@
-import { encodeHeaderValue, type Identity, survivesHeader } from '@kubelab/world';
+import { encodeHeaderValue, type Identity, isHeaderSafe } from '@kubelab/world';
 
 /**
  * Returns the Impersonate-User and Impersonate-Group headers for an identity. Each group gets a separate
@@ -9,7 +9,7 @@ export function impersonationHeaders({
   commonName,
   organizations,
 }: Identity): Record<string, string | string[]> | undefined {
-  if (![commonName, ...organizations].every(survivesHeader)) return undefined;
+  if (![commonName, ...organizations].every(isHeaderSafe)) return undefined;
   return {
     'impersonate-user': encodeHeaderValue(commonName),
     ...(organizations.length === 0 ? {} : { 'impersonate-group': organizations.map(encodeHeaderValue) }),

@@ -23,7 +23,7 @@ import { failureResponse } from '../respond.js';
 import type { Sessions } from '../sessions.js';
 import type { ApiProxy } from './api-proxy.adapter.js';
 import { type Asset, chooseEncoding } from './assets.js';
-import { readCookie, isBrowser, takeBearer } from './credentials.adapter.js';
+import { readCookie, isBrowser, extractBearerToken } from './credentials.adapter.js';
 import { pageHeaders, rejectionReason } from './guard.js';
 
 const connectionsMax = 500;
@@ -35,18 +35,18 @@ const notBuiltMessage = 'The dashboard is not built: run `npm run build` and res
 /** The dashboard's own API for signed-in users. Paths are relative to /dashboard/. */
 export interface DashboardService {
   /** Returns undefined if there is no such path. A WireError is sent to the browser as an error response. */
-  handle(path: string, body: unknown, visitor: Identity): Promise<unknown>;
+  handle(path: string, body: unknown, user: Identity): Promise<unknown>;
   /** Accepts the WebSocket or rejects it with `refuse`, which sends a status code. */
   upgrade(
     path: URL,
-    visitor: Identity,
+    user: Identity,
     client: { readonly request: IncomingMessage; readonly socket: Duplex; readonly head: Buffer },
     refuse: (code: number) => void,
   ): void;
 }
 
 export interface WebServerOptions {
-  readonly secure: Address;
+  readonly httpsAddress: Address;
   readonly httpListen: Address | undefined;
   readonly tls: TlsMaterial;
   readonly assets: ReadonlyMap<string, Asset>;
@@ -59,10 +59,10 @@ export interface WebServerOptions {
 interface RequestContext {
   readonly secure: boolean;
   readonly url: URL;
-  readonly visitor: Identity | undefined;
+  readonly user: Identity | undefined;
   readonly cookieName: string;
   /** The received session, whether it is valid or not. */
-  readonly sealed: string | undefined;
+  readonly sessionToken: string | undefined;
 }
 
 /**
@@ -71,7 +71,7 @@ interface RequestContext {
 export async function serveWeb(
   options: WebServerOptions,
 ): Promise<{ readonly plainPort: number | undefined; close(): void }> {
-  const { tls, secure, httpListen } = options;
+  const { tls, httpsAddress, httpListen } = options;
   const tlsOptions = {
     ca: tls.caPem,
     cert: tls.certPem,
@@ -80,24 +80,24 @@ export async function serveWeb(
     rejectUnauthorized: false,
     minVersion: 'TLSv1.2',
   } as const;
-  const sockets = new Set<Duplex>();
+  const upgradedSockets = new Set<Duplex>();
   const servers: Server[] = [];
   const startServer = async (server: Server, address: Address) => {
     server.headersTimeout = headersTimeoutMs;
     server.maxConnections = connectionsMax;
     serveHttpSafely(server, {
-      request: (request, response) => serve(options, request, response),
+      request: (request, response) => handleRequest(options, request, response),
       upgrade: (request, socket, head) => {
-        sockets.add(socket);
-        socket.on('close', () => sockets.delete(socket));
-        upgrade(options, request, socket, head);
+        upgradedSockets.add(socket);
+        socket.on('close', () => upgradedSockets.delete(socket));
+        handleUpgrade(options, request, socket, head);
       },
       onError: (error) => options.log.warn({ error }, 'a dashboard request failed'),
     });
     await listen(server, address);
     servers.push(server);
   };
-  await startServer(createHttpsServer(tlsOptions), secure);
+  await startServer(createHttpsServer(tlsOptions), httpsAddress);
   if (httpListen !== undefined) await startServer(createHttpServer(), httpListen);
   const httpAddress = servers[1]?.address();
   return {
@@ -107,7 +107,7 @@ export async function serveWeb(
         server.close();
         server.closeAllConnections();
       }
-      for (const socket of sockets) socket.destroy();
+      for (const socket of upgradedSockets) socket.destroy();
     },
   };
 }
@@ -134,41 +134,41 @@ function authenticate(
   const secure = socket instanceof TLSSocket;
   const host = request.headers.host ?? '';
   const url = parseRequestUrl(request);
-  const bearer = takeBearer(request);
+  const bearer = extractBearerToken(request);
   const cookieName = `kubelab-${/:(\d+)$/.exec(host)?.[1] ?? (secure ? '443' : '80')}`;
   if (socket instanceof TLSSocket && socket.authorized) {
     const { subject } = socket.getPeerCertificate();
     const toArray = (value: string | string[] | undefined) => (value === undefined ? [] : [value].flat());
-    const visitor = { commonName: toArray(subject.CN)[0] ?? '', organizations: toArray(subject.O) };
-    return { secure, url, cookieName, certificate: true, visitor, sealed: undefined };
+    const user = { commonName: toArray(subject.CN)[0] ?? '', organizations: toArray(subject.O) };
+    return { secure, url, cookieName, certificate: true, user, sessionToken: undefined };
   }
-  const sealed = bearer ?? readCookie(request, cookieName);
-  const visitor = sealed === undefined ? undefined : sessions.verifySession(sealed);
-  return { secure, url, cookieName, certificate: false, visitor, sealed };
+  const sessionToken = bearer ?? readCookie(request, cookieName);
+  const visitor = sessionToken === undefined ? undefined : sessions.verifySession(sessionToken);
+  return { secure, url, cookieName, certificate: false, user: visitor, sessionToken };
 }
 
 function checkOrigin(
   request: IncomingMessage,
   context: { secure: boolean; certificate: boolean },
-  upgrades: boolean,
+  isUpgrade: boolean,
 ) {
   return rejectionReason({
     method: request.method ?? 'GET',
-    secure: context.secure,
+    isHttps: context.secure,
     host: request.headers.host ?? '',
     origin: request.headers.origin,
-    upgrade: upgrades,
+    isUpgrade: isUpgrade,
     hasCertificate: context.certificate,
   });
 }
 
-async function serve(
+async function handleRequest(
   options: WebServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   const context = authenticate(options, request);
-  const { url, visitor } = context;
+  const { url, user } = context;
   const rejection = checkOrigin(request, context, false);
   if (rejection !== undefined) return sendText(response, 403, `${rejection}\n`);
   if (url.pathname === '/login')
@@ -179,18 +179,18 @@ async function serve(
   if (!isApi && !url.pathname.startsWith('/dashboard/'))
     return serveAsset(options, request, response, url.pathname);
   if (url.pathname === '/dashboard/login') return signIn(options, request, response);
-  if (visitor === undefined)
+  if (user === undefined)
     return sendJson(response, 401, {
       message:
         "you are not signed in; 'npx --no kubelab dashboard' (with Docker Compose: './kubelab dashboard') prints a sign-in link",
     });
-  if (isApi) return options.proxy.serve(request, response, `${url.pathname}${url.search}`, visitor);
+  if (isApi) return options.proxy.serve(request, response, `${url.pathname}${url.search}`, user);
   if (url.pathname === '/dashboard/logout') return logout(options, request, response, context);
   const body = await readJsonBody(request);
   if (body === undefined)
     return sendJson(response, 400, { message: `the body must be JSON of at most ${bodyBytesMax} bytes` });
   try {
-    const reply = await options.service.handle(url.pathname.slice('/dashboard/'.length), body, visitor);
+    const reply = await options.service.handle(url.pathname.slice('/dashboard/'.length), body, user);
     return reply === undefined
       ? sendJson(response, 404, { message: `there is no ${url.pathname}` })
       : sendJson(response, 200, reply);
@@ -201,15 +201,15 @@ async function serve(
   }
 }
 
-function upgrade(options: WebServerOptions, request: IncomingMessage, socket: Duplex, head: Buffer) {
+function handleUpgrade(options: WebServerOptions, request: IncomingMessage, socket: Duplex, head: Buffer) {
   const context = authenticate(options, request);
   const refuse = (code: number) => refuseUpgrade(socket, code);
   if (checkOrigin(request, context, true) !== undefined) return refuse(403);
-  const { visitor, url } = context;
-  if (visitor === undefined) return refuse(401);
+  const { user, url } = context;
+  if (user === undefined) return refuse(401);
   if (apiPathPattern.test(url.pathname))
-    return options.proxy.upgrade(request, socket, head, `${url.pathname}${url.search}`, visitor);
-  options.service.upgrade(url, visitor, { request, socket, head }, refuse);
+    return options.proxy.upgrade(request, socket, head, `${url.pathname}${url.search}`, user);
+  options.service.upgrade(url, user, { request, socket, head }, refuse);
 }
 
 const usedLinkMessage =
@@ -231,7 +231,7 @@ async function signIn(options: WebServerOptions, request: IncomingMessage, respo
   const { token }: { token?: unknown } = typeof body === 'object' && body !== null ? body : {};
   const identity = typeof token === 'string' ? options.sessions.redeemToken(token) : undefined;
   if (identity === undefined) return sendJson(response, 403, { message: usedLinkMessage });
-  return sendJson(response, 200, { session: options.sessions.seal(identity) });
+  return sendJson(response, 200, { session: options.sessions.createSession(identity) });
 }
 
 /**
@@ -250,7 +250,7 @@ function signInWithCookie(
     ...pageHeaders,
     location: '/',
     'cache-control': 'no-store',
-    'set-cookie': `${cookieName}=${options.sessions.seal(identity)}; ${attributes}`,
+    'set-cookie': `${cookieName}=${options.sessions.createSession(identity)}; ${attributes}`,
   });
   response.end();
 }
@@ -259,10 +259,10 @@ function logout(
   options: WebServerOptions,
   request: IncomingMessage,
   response: ServerResponse,
-  { sealed = '', cookieName }: RequestContext,
+  { sessionToken = '', cookieName }: RequestContext,
 ) {
   if (request.method !== 'POST') return sendJson(response, 405, { message: 'only POST is allowed' });
-  options.sessions.revoke(sealed);
+  options.sessions.revoke(sessionToken);
   response.setHeader('set-cookie', `${cookieName}=; Path=/; HttpOnly; SameSite=Strict; Max-Age=0`);
   sendJson(response, 200, {});
 }

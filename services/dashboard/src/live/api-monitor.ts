@@ -40,12 +40,12 @@ export class ApiMonitor {
    */
   createSocketHandler(): SocketHandler {
     let timer: { cancel(): void } | undefined;
-    let sent = '';
+    let lastSentState = '';
     return {
       onOpen: (send) => {
         const sendIfChanged = () => {
           const health = this.health();
-          if (health.state !== sent && send(JSON.stringify(health))) sent = health.state;
+          if (health.state !== lastSentState && send(JSON.stringify(health))) lastSentState = health.state;
         };
         timer = this.#world.timers.setInterval(sendIfChanged, checkIntervalMs);
         sendIfChanged();

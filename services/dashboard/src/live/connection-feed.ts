@@ -38,7 +38,7 @@ export class ConnectionFeed {
   }
 
   /** Returns the connections assembled since the last call, up to the limits of `RecentConnections`. */
-  take(): Connection[] {
+  takeAssembled(): Connection[] {
     const batch = new RecentConnections();
     for (const { connection } of this.#joiner.take(this.#clock.monotonicMs()))
       if (isApplicationTraffic(connection)) for (const list of [batch, this.recentConnections]) list.add(connection);

@@ -17,7 +17,7 @@ export interface LiveData {
   /** Returns current states, even if no browser was connected for a while. */
   freshStates(): Promise<readonly ComponentState[]>;
   /** Call on any user request. Keeps the status polls at their fast rate. */
-  used(): void;
+  markInUse(): void;
   /** Returns the handler of the WebSocket on which a browser receives all live data. */
   createLiveHandler(): SocketHandler;
   /** Returns the handler of the WebSocket that tells any signed-in user whether the API works. */
@@ -26,7 +26,7 @@ export interface LiveData {
    * Forwards a component's RPC stream to a browser, one message per frame. The browser's first frame contains
    * the request parameters.
    */
-  relay(component: string, method: string, visitor?: Identity): SocketHandler;
+  relay(component: string, method: string, user?: Identity): SocketHandler;
   readonly openMessage: MessageFeed['getDetails'];
   stop(): void;
 }
@@ -48,15 +48,15 @@ export function createLiveData(
       const hasLostEtcd = state.component === 'apiserver' && previousState.ready && !state.ready;
       if (hasLostEtcd && apiMonitor.health().state === 'current') disconnectFrom(state.name);
     },
-    silent: disconnectFrom,
+    onUnresponsive: disconnectFrom,
   });
   return {
     states: () => statusPolls.states(),
     freshStates: () => statusPolls.freshStates(),
-    used: () => statusPolls.used(),
+    markInUse: () => statusPolls.markInUse(),
     createLiveHandler: () => viewers.createSocketHandler(),
     createHealthHandler: () => apiMonitor.createSocketHandler(),
-    relay: (component, method, visitor) => relay(clients, component, method, visitor),
+    relay: (component, method, user) => relay(clients, component, method, user),
     openMessage: (messageRef) => feed.getDetails(messageRef),
     stop: () => {
       statusPolls.stop();

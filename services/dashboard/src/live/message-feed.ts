@@ -25,8 +25,8 @@ export class MessageFeed {
   readonly connections: ConnectionFeed;
   readonly #context: WireContext;
   readonly #clients: ComponentClients;
-  readonly #since = new Map<string, number>();
-  readonly #streams = new Set<AbortController>();
+  readonly #lastSeenAtMs = new Map<string, number>();
+  readonly #streamControllers = new Set<AbortController>();
   #runController: AbortController | undefined;
   #wantsContents = false;
   #listener: (record: ListedMessage) => void = () => {};
@@ -43,10 +43,10 @@ export class MessageFeed {
     this.#runController = new AbortController();
     const { signal } = this.#runController;
     for (const name of this.#clients.names) void this.#streamMessages(name, signal);
-    const stopFollowing = this.#clients.onConnection((name, change) => {
+    const unsubscribe = this.#clients.onConnection((name, change) => {
       if (change === 'added') void this.#streamMessages(name, signal);
     });
-    signal.addEventListener('abort', stopFollowing, { once: true });
+    signal.addEventListener('abort', unsubscribe, { once: true });
   }
 
   /** Turns the capture of message contents on or off. Either change discards the contents captured so far. */
@@ -54,7 +54,7 @@ export class MessageFeed {
     if (wantsContents === this.#wantsContents) return;
     this.#wantsContents = wantsContents;
     this.archive.forgetContents();
-    for (const stream of this.#streams) stream.abort();
+    for (const stream of this.#streamControllers) stream.abort();
   }
 
   /**
@@ -77,7 +77,7 @@ export class MessageFeed {
   stop(): void {
     this.setCapture(false);
     this.#runController?.abort();
-    for (const stream of this.#streams) stream.abort();
+    for (const stream of this.#streamControllers) stream.abort();
     this.#runController = undefined;
     this.#listener = () => {};
   }
@@ -88,9 +88,9 @@ export class MessageFeed {
     if (client === undefined) return;
     while (!signal.aborted && this.#clients.client(name) === client) {
       const captureOptions = this.#wantsContents && { contentsOf: this.#clients.names };
-      const request = { head: { ...captureOptions, since: this.#since.get(name) ?? 0 }, payload: noBytes };
+      const request = { head: { ...captureOptions, since: this.#lastSeenAtMs.get(name) ?? 0 }, payload: noBytes };
       const controller = new AbortController();
-      this.#streams.add(controller);
+      this.#streamControllers.add(controller);
       try {
         const options = { deadlineMs: Number.POSITIVE_INFINITY, signal: controller.signal };
         for await (const { head } of client.openStream('debug.messages', request, options))
@@ -99,7 +99,7 @@ export class MessageFeed {
         // The component disconnected. The loop reopens the stream.
         if (!(error instanceof WireError)) throw error;
       }
-      this.#streams.delete(controller);
+      this.#streamControllers.delete(controller);
       if (!controller.signal.aborted) await timers.sleep(reconnectMs);
     }
   }
@@ -109,7 +109,7 @@ export class MessageFeed {
     const nowMs = this.#context.world.clock.nowMs();
     for (const record of head) {
       if (!isMessage(record)) continue;
-      this.#since.set(name, Math.max(this.#since.get(name) ?? 0, record.timeMs));
+      this.#lastSeenAtMs.set(name, Math.max(this.#lastSeenAtMs.get(name) ?? 0, record.timeMs));
       const isCounted =
         record.direction === 'send' ? record.from === name : !this.#clients.names.includes(record.from);
       if (!isCounted || record.kind.startsWith('debug.')) continue;

@@ -27,7 +27,7 @@ export class RaftReports {
   readonly #clients: ComponentClients;
   readonly #onReport: (report: RaftReport) => void;
   readonly #latestStatuses = new Map<string, Status>();
-  readonly #sent = new Map<string, string>();
+  readonly #sentJsonByMember = new Map<string, string>();
   /** A slow member gets no further requests until it has responded. */
   readonly #pendingMembers = new Set<string>();
   #skippedRounds = 0;
@@ -40,7 +40,7 @@ export class RaftReports {
 
   /** Makes the next report include every member, for a newly connected browser. */
   resendAll(): void {
-    this.#sent.clear();
+    this.#sentJsonByMember.clear();
     this.#latestStatuses.clear();
   }
 
@@ -60,15 +60,15 @@ export class RaftReports {
     this.#skippedRounds = this.#leadersWithStaleStatus().length === 0 ? 0 : this.#skippedRounds + 1;
     if (this.#skippedRounds > 0 && this.#skippedRounds <= skippedRoundsMax) return;
     const members = [...this.#latestStatuses]
-      .filter(([name, status]) => this.#updateSent(name, JSON.stringify(status)))
+      .filter(([name, status]) => this.#recordIfChanged(name, JSON.stringify(status)))
       .map(([, status]) => status);
-    const gone = disconnectedNames.filter((name) => this.#updateSent(name, ''));
+    const gone = disconnectedNames.filter((name) => this.#recordIfChanged(name, ''));
     if (members.length + gone.length > 0) this.#onReport({ atMs: this.#world.clock.nowMs(), members, gone });
   }
 
-  #updateSent(name: string, text: string): boolean {
-    if (this.#sent.get(name) === text) return false;
-    this.#sent.set(name, text);
+  #recordIfChanged(name: string, text: string): boolean {
+    if (this.#sentJsonByMember.get(name) === text) return false;
+    this.#sentJsonByMember.set(name, text);
     return true;
   }
 

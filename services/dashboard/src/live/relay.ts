@@ -13,7 +13,7 @@ export function relay(
   clients: Pick<ComponentClients, 'openStream'>,
   component: string,
   method: string,
-  visitor?: Identity,
+  user?: Identity,
 ): SocketHandler {
   const controller = new AbortController();
   let send: (frame: string) => boolean = () => false;
@@ -44,7 +44,7 @@ export function relay(
       hasStarted = true;
       // Overwrite the request's `as` field with the authenticated user, because chaos-0 authorizes scenarios
       // with that identity.
-      const as = visitor && { commonName: visitor.commonName, organizations: visitor.organizations };
+      const as = user && { commonName: user.commonName, organizations: user.organizations };
       void forwardStream(as === undefined ? head : { ...propertiesOf(head), as });
     },
     onClose: () => controller.abort(),

@@ -13,7 +13,7 @@ const timeoutMs = 800;
 /** After this many polls without a response, a component counts as unresponsive and not just busy. */
 const unresponsiveAfterPolls = 3;
 /** An added component that has not responded yet counts as starting for this long. */
-const startingMs = 30_000;
+const startupGraceMs = 30_000;
 
 export interface ComponentState {
   readonly name: string;
@@ -48,7 +48,7 @@ export interface StatusPolls {
   /** Returns current states. Requests them if they are not being polled every second. */
   freshStates(): Promise<readonly ComponentState[]>;
   /** Marks the dashboard as in use, which keeps the polls at once a second. */
-  used(): void;
+  markInUse(): void;
   stop(): void;
 }
 
@@ -57,7 +57,7 @@ export interface StatusListener {
   /** Called after each response. */
   readonly onResponse?: (state: ComponentState, previousState: ComponentState) => void;
   /** Called once when a component has not responded for a while, and again only after it has responded. */
-  readonly silent: (name: string) => void;
+  readonly onUnresponsive: (name: string) => void;
 }
 
 export function pollStatus(
@@ -72,9 +72,9 @@ export function pollStatus(
   const addedAtMs = new Map<string, number>();
   const isStarting = (name: string) =>
     !respondedAtMs.has(name) &&
-    clock.nowMs() - (addedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) < startingMs;
+    clock.nowMs() - (addedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) < startupGraceMs;
   const states = new Map<string, ComponentState>();
-  const stateOf = (name: string) => states.get(name) ?? unknownState(name);
+  const stateOf = (name: string) => states.get(name) ?? initialState(name);
   const updateState = (newState: ComponentState) => {
     const previousState = stateOf(newState.name);
     states.set(newState.name, newState);
@@ -105,7 +105,7 @@ export function pollStatus(
     const isDown = missing[0]?.reason === 'down';
     // A busy component can miss one poll. A paused component misses the next as well.
     if (isDown || missedCount > 1) updateState(stateWithoutResponse(stateOf(name), isDown ? 'down' : 'silent', lastResponseAtMs));
-    if (missedCount === unresponsiveAfterPolls) listener.silent(name);
+    if (missedCount === unresponsiveAfterPolls) listener.onUnresponsive(name);
   };
   const stopListening = clients.onConnection((name, change) => {
     if (change === 'added' || change === 'removed') {
@@ -125,7 +125,7 @@ export function pollStatus(
     return Promise.all(clients.names.filter((name) => !pendingNames.has(name)).map(poll));
   };
   void pollAll();
-  const used = async () => {
+  const markInUse = async () => {
     usedAtMs = clock.monotonicMs();
     if (!isIdle) return;
     nextPollTimer.cancel();
@@ -133,14 +133,14 @@ export function pollStatus(
   };
   return {
     states: () => {
-      void used();
+      void markInUse();
       return clients.names.map(stateOf);
     },
     freshStates: async () => {
-      await used();
+      await markInUse();
       return clients.names.map(stateOf);
     },
-    used: () => void used(),
+    markInUse: () => void markInUse(),
     stop: () => {
       stopListening();
       nextPollTimer.cancel();
@@ -157,7 +157,7 @@ function urgentFields({ memoryBytes: _memory, uptimeMs: _uptime, ...rest }: Comp
 }
 
 /** The state before the first response or failure. */
-function unknownState(name: string): ComponentState {
+function initialState(name: string): ComponentState {
   return {
     name,
     component: kindByName(name),
@@ -194,10 +194,10 @@ function stateFromResponse(
   const ready = status.ready === true;
   return {
     name,
-    component: name.startsWith('endpoint-') ? 'endpoint' : textOf(status.component),
+    component: name.startsWith('endpoint-') ? 'endpoint' : stringOrEmpty(status.component),
     state: ready ? 'running' : 'starting',
     sinceMs: isNewProcess ? nowMs - (uptimeMs ?? 0) : isResponding(previousState) ? previousState.sinceMs : nowMs,
-    role: textOf(status.role),
+    role: stringOrEmpty(status.role),
     ...(typeof status.program === 'string' ? { program: status.program } : {}),
     ready,
     memoryBytes: numberOrNull(status.memoryBytes),
@@ -228,7 +228,7 @@ function stateWithoutResponse(
   };
 }
 
-function textOf(value: unknown): string {
+function stringOrEmpty(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }
 

@@ -26,11 +26,11 @@ export interface TraceResponse {
 export async function collectTrace(
   clients: ComponentClients,
   traceId: string,
-  visitor: Identity,
+  user: Identity,
 ): Promise<TraceResponse> {
   if (!/^[0-9a-f]{32}$/.test(traceId))
     throw new WireError('invalidArgument', 'a trace id has 32 hexadecimal digits');
-  const storedTrace = await loadStoredSpans(clients, traceId, visitor);
+  const storedTrace = await loadStoredSpans(clients, traceId, user);
   if (storedTrace !== undefined && storedTrace.spans.length > 0)
     return { ...storedTrace, ...buildTraceTree(storedTrace.spans), silent: [] };
   const { values, missing: missingComponents } = await clients.query(clients.names, 'debug.spans', { traceId });
@@ -44,10 +44,10 @@ export async function collectTrace(
 async function loadStoredSpans(
   clients: ComponentClients,
   traceId: string,
-  visitor: Identity,
+  user: Identity,
 ): Promise<SpanList | undefined> {
   try {
-    return (await clients.queryHistory('spans', { traceIds: [traceId] }, visitor)) as SpanList;
+    return (await clients.queryHistory('spans', { traceIds: [traceId] }, user)) as SpanList;
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return undefined;

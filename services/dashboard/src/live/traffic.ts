@@ -15,27 +15,27 @@ export class Traffic {
   readonly #edgeNumbers = new Map<string, number>();
   readonly #kindNumbers = new Map<string, number>();
   #counts = new Map<number, { messages: number; bytes: number }>();
-  #sentCounts = { edges: 0, kinds: 0 };
+  #sentNameCounts = { edges: 0, kinds: 0 };
 
   add(record: MessageRecord): void {
     const edge = this.#edgeNumber(record.from, record.to);
     if (edge === undefined) return;
-    const kind = this.#kindNumber(shortKind(record.kind));
-    const slot = edge * kindsMax + kind;
-    const count = this.#counts.get(slot) ?? { messages: 0, bytes: 0 };
+    const kind = this.#kindNumber(normalizeKind(record.kind));
+    const counterKey = edge * kindsMax + kind;
+    const count = this.#counts.get(counterKey) ?? { messages: 0, bytes: 0 };
     count.messages += 1;
     count.bytes += record.bytes;
-    this.#counts.set(slot, count);
+    this.#counts.set(counterKey, count);
   }
 
   /** Returns the counts since the last call, with the names that have not been sent yet. */
-  take(): TrafficFrame {
+  takeFrame(): TrafficFrame {
     const flow: number[] = [];
-    for (const [slot, { messages, bytes }] of this.#counts)
-      flow.push(Math.floor(slot / kindsMax), slot % kindsMax, messages, bytes);
+    for (const [counterKey, { messages, bytes }] of this.#counts)
+      flow.push(Math.floor(counterKey / kindsMax), counterKey % kindsMax, messages, bytes);
     this.#counts = new Map();
-    const frame = { ...this.nameTables(this.#sentCounts), flow };
-    this.#sentCounts = { edges: this.#edges.length, kinds: this.#kinds.length };
+    const frame = { ...this.nameTables(this.#sentNameCounts), flow };
+    this.#sentNameCounts = { edges: this.#edges.length, kinds: this.#kinds.length };
     return frame;
   }
 
@@ -68,7 +68,7 @@ export class Traffic {
  * Removes object names, which keeps the number of kinds small: `GET
  * /api/v1/namespaces/default/pods/web` becomes `GET pods`.
  */
-export function shortKind(kind: string): string {
+export function normalizeKind(kind: string): string {
   const [method = '', path = ''] = kind.split(' ', 2);
   if (!path.startsWith('/')) return kind.length > 60 ? kind.slice(0, 60) : kind;
   const parts =
@@ -77,6 +77,6 @@ export function shortKind(kind: string): string {
       ?.split('/')
       .filter((part) => part !== '') ?? [];
   const resourcePath = parts.slice(parts[0] === 'apis' ? 3 : 2);
-  const [firstSegment = parts[0] ?? '/', , third] = resourcePath;
-  return `${method} ${firstSegment === 'namespaces' && third !== undefined ? third : firstSegment}`;
+  const [firstSegment = parts[0] ?? '/', , namespacedResource] = resourcePath;
+  return `${method} ${firstSegment === 'namespaces' && namespacedResource !== undefined ? namespacedResource : firstSegment}`;
 }

@@ -9,7 +9,7 @@ import type { ComponentState } from './status-polls.js';
 
 const frameIntervalMs = 100;
 const raftPollMs = 200;
-const statesMs = 1_000;
+const statesIntervalMs = 1_000;
 /**
  * Streams stay open for this long after the last browser has disconnected, so that a page reload does not
  * restart them.
@@ -132,7 +132,7 @@ export class Viewers {
     this.#feed.start((record) => this.#bufferMessage(record));
     this.#timers = [
       timers.setInterval(() => this.#sendFrame(), frameIntervalMs),
-      timers.setInterval(() => this.statesChanged(), statesMs),
+      timers.setInterval(() => this.statesChanged(), statesIntervalMs),
       timers.setInterval(() => void this.#raftReports.poll(this.#getStates()), raftPollMs),
     ];
   }
@@ -151,7 +151,7 @@ export class Viewers {
 
   #sendFrame(): void {
     this.#sendTraffic();
-    const connections = this.#feed.connections.take();
+    const connections = this.#feed.connections.takeAssembled();
     if (connections.length > 0) this.#broadcast({ connections });
     for (const viewer of this.#viewers) {
       if (viewer.edge === undefined || viewer.messages.length === 0) continue;
@@ -166,7 +166,7 @@ export class Viewers {
    */
   #sendTraffic(): void {
     const { traffic } = this.#feed;
-    const frame = traffic.take();
+    const frame = traffic.takeFrame();
     if (frame.flow.length === 0) return;
     const text = JSON.stringify({ traffic: frame });
     for (const viewer of this.#viewers) {

@@ -47,7 +47,7 @@ export class NetworkExchange implements Exchange {
         socket.close();
         settle();
       };
-      const timer = this.#timeout(server, (error) => finish(() => reject(error)));
+      const timer = this.#startTimeout(server, (error) => finish(() => reject(error)));
       socket.once('error', (error) => finish(() => reject(error)));
       socket.on('message', (message) => {
         const response = readUpstreamResponse(message, id, query);
@@ -77,7 +77,7 @@ export class NetworkExchange implements Exchange {
         settle();
       };
       const fail = (error: Error) => finish(() => reject(error));
-      const timer = this.#timeout(server, fail);
+      const timer = this.#startTimeout(server, fail);
       socket.once('error', fail);
       socket.once('close', () => fail(new Error(`${server.host} closed the connection without an answer`)));
       const decoder = new FrameDecoder((message) => {
@@ -85,22 +85,22 @@ export class NetworkExchange implements Exchange {
         if (response !== undefined) finish(() => resolve(response));
         else if (transport === 'tcp') fail(new Error(`${server.host} did not answer the question`));
       });
-      const send = () => void socket.write(encodeFrame(writeQuery(id, query)));
+      const sendQuery = () => void socket.write(encodeFrame(writeQuery(id, query)));
       socket.once('connect', () => {
         if (this.#egressSocket === undefined) {
           socket.on('data', (data) => decoder.add(data));
-          send();
+          sendQuery();
         } else
-          tunnel(
+          openTunnel(
             socket,
             { server, transport },
-            { onReady: send, onData: (data) => decoder.add(data), onError: fail },
+            { onReady: sendQuery, onData: (data) => decoder.add(data), onError: fail },
           );
       });
     });
   }
 
-  #timeout(server: Address, fail: (error: Error) => void) {
+  #startTimeout(server: Address, fail: (error: Error) => void) {
     const error = () => new Error(`${server.host} did not answer within ${timeoutMs / 1000} s`);
     return this.#world.timers.setTimeout(() => fail(error()), timeoutMs);
   }
@@ -116,7 +116,7 @@ interface TunnelHandlers {
  * Sends an HTTP CONNECT request for `server` (RFC 9110, 9.3.6), and passes on everything after the response
  * headers.
  */
-function tunnel(
+function openTunnel(
   socket: Socket,
   { server, transport }: { readonly server: Address; readonly transport: Transport },
   handlers: TunnelHandlers,
@@ -131,9 +131,9 @@ function tunnel(
         handlers.onError(new Error('the egress socket does not speak HTTP'));
       return;
     }
-    const [status = ''] = head.toString('latin1', 0, headersEnd).split('\r\n');
-    if (!/^HTTP\/1\.[01] 2\d\d/.test(status)) {
-      handlers.onError(new Error(`the egress socket refused ${hostText}: ${status}`));
+    const [statusLine = ''] = head.toString('latin1', 0, headersEnd).split('\r\n');
+    if (!/^HTTP\/1\.[01] 2\d\d/.test(statusLine)) {
+      handlers.onError(new Error(`the egress socket refused ${hostText}: ${statusLine}`));
       return;
     }
     socket.off('data', readHeaders);

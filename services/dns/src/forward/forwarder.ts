@@ -13,7 +13,7 @@ export interface ForwarderOptions {
   readonly clock: Clock;
   readonly exchange: Exchange;
   /** The servers in the order in which they are queried, read again for each query. */
-  readonly servers: () => Promise<readonly Address[]>;
+  readonly getServers: () => Promise<readonly Address[]>;
 }
 
 export interface ForwardResult {
@@ -51,9 +51,9 @@ export class Forwarder {
   }
 
   async #queryInOrder(query: Query, transport: Transport): Promise<UpstreamResponse> {
-    const { exchange, servers } = this.#options;
+    const { exchange, getServers } = this.#options;
     let lastError = new Error('there is no other server to ask');
-    for (const server of (await servers()).slice(0, serversMax)) {
+    for (const server of (await getServers()).slice(0, serversMax)) {
       try {
         const answer = await exchange.query(server, query, transport);
         // NOERROR (0) and NXDOMAIN (3) are final. After any other code, such as SERVFAIL or REFUSED, try the

@@ -25,17 +25,17 @@ export function buildDnsService(clusterIP: string): Service {
 }
 
 /** The name of the EndpointSlice of a server. */
-export function sliceNameOf(server: string): string {
-  return `${serviceName}-${server}`;
+export function sliceNameOf(serverName: string): string {
+  return `${serviceName}-${serverName}`;
 }
 
 /** The EndpointSlice of one server. Each DNS server has a separate slice, which avoids write conflicts. */
-export function buildDnsSlice(server: string, { host, port }: Address, ready: boolean): EndpointSlice {
+export function buildDnsSlice(serverName: string, { host, port }: Address, ready: boolean): EndpointSlice {
   return {
     apiVersion: 'discovery.k8s.io/v1',
     kind: 'EndpointSlice',
     metadata: {
-      name: sliceNameOf(server),
+      name: sliceNameOf(serverName),
       namespace: dnsNamespace,
       labels: {
         [serviceNameLabel]: serviceName,
@@ -47,8 +47,8 @@ export function buildDnsSlice(server: string, { host, port }: Address, ready: bo
       {
         addresses: [host],
         conditions: { ready, serving: ready, terminating: false },
-        hostname: server,
-        targetRef: { kind: 'Component', name: server, namespace: dnsNamespace },
+        hostname: serverName,
+        targetRef: { kind: 'Component', name: serverName, namespace: dnsNamespace },
       },
     ],
     ports: [

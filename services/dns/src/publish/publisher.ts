@@ -58,7 +58,7 @@ export class Publisher {
   readonly #options: PublisherOptions;
   #peers: ResourceMap<Address, Peer> | undefined;
   #isReady = true;
-  #work: Promise<void> = Promise.resolve();
+  #queue: Promise<void> = Promise.resolve();
 
   constructor(options: PublisherOptions) {
     this.#options = options;
@@ -75,18 +75,18 @@ export class Publisher {
         this.#enqueue(() => this.#publishOwnSlice());
     };
     slices.addHandlers({ changed: onSliceEvent, deleted: onSliceEvent });
-    this.#peers = new ResourceMap(peers, (peer, address) => this.#watch(peer, address));
+    this.#peers = new ResourceMap(peers, (peer, address) => this.#watchPeer(peer, address));
   }
 
-  #watch(peer: string, address: Address): Peer {
-    const watched = this.#options.watch({
+  #watchPeer(peer: string, address: Address): Peer {
+    const peerWatch = this.#options.watch({
       to: peer,
       address,
-      onExit: () => this.#enqueue(() => this.#markNotReady(peer, () => watched.confirmExited())),
+      onExit: () => this.#enqueue(() => this.#markNotReady(peer, () => peerWatch.confirmExited())),
     });
-    const checkTimer = this.#watchResponsiveness(peer, watched);
+    const checkTimer = this.#watchResponsiveness(peer, peerWatch);
     const close = () => {
-      watched.close();
+      peerWatch.close();
       checkTimer.cancel();
     };
     const end = () => {
@@ -101,12 +101,12 @@ export class Publisher {
    * only once per outage, so if only the link between the servers is broken, the peer adds itself again and
    * stays.
    */
-  #watchResponsiveness(peer: string, watched: ProcessWatch): Timer {
+  #watchResponsiveness(peer: string, peerWatch: ProcessWatch): Timer {
     let failedChecks = 0;
     return this.#options.world.timers.setInterval(() => {
-      failedChecks = watched.isConnected ? 0 : failedChecks + 1;
+      failedChecks = peerWatch.isConnected ? 0 : failedChecks + 1;
       if (failedChecks === unresponsiveAfterChecks)
-        this.#enqueue(() => this.#markNotReady(peer, async () => !watched.isConnected));
+        this.#enqueue(() => this.#markNotReady(peer, async () => !peerWatch.isConnected));
     }, checkIntervalMs);
   }
 
@@ -115,8 +115,8 @@ export class Publisher {
     this.#isReady = false;
     this.#peers?.stop();
     for (const peer of this.#peers?.values() ?? []) peer.close();
-    this.#work = this.#work.then(() => this.#publishOwnSlice()).catch((error: unknown) => this.#logFailure(error));
-    await this.#work;
+    this.#queue = this.#queue.then(() => this.#publishOwnSlice()).catch((error: unknown) => this.#logFailure(error));
+    await this.#queue;
   }
 
   /**
@@ -124,7 +124,7 @@ export class Publisher {
    * repeated as long as this server runs.
    */
   #enqueue(step: () => Promise<void>): void {
-    this.#work = this.#work.then(async () => {
+    this.#queue = this.#queue.then(async () => {
       try {
         await step();
       } catch (error) {

@@ -43,14 +43,14 @@ export function udpLimit({ edns }: Query): number {
 export function writeResponse(query: Query, response: Response, bytesMax: number): Buffer {
   const { id, flags, edns, questionBytes } = query;
   const optRecord = edns === undefined ? undefined : encodeOptRecord(response.rcode, edns.dnssecOk);
-  const writer = new Writer(questionBytes, bytesMax - (optRecord?.length ?? 0));
+  const writer = new RecordWriter(questionBytes, bytesMax - (optRecord?.length ?? 0));
   const answerCount = writer.write(response.answers);
   const authorityCount = answerCount === response.answers.length ? writer.write(response.authorities) : 0;
   const isComplete = answerCount + authorityCount === response.answers.length + response.authorities.length;
   const additionalCount = isComplete ? writer.write(response.additionals) : 0;
   const authoritativeFlag = response.isAuthoritative ? AUTHORITATIVE_ANSWER : 0;
-  const truncated = isComplete && response.isTruncated !== true ? 0 : TRUNCATED_RESPONSE;
-  const headerFlags = responseFlag | flags | RECURSION_AVAILABLE | authoritativeFlag | truncated | (response.rcode & 15);
+  const truncatedFlag = isComplete && response.isTruncated !== true ? 0 : TRUNCATED_RESPONSE;
+  const headerFlags = responseFlag | flags | RECURSION_AVAILABLE | authoritativeFlag | truncatedFlag | (response.rcode & 15);
   const counts = [1, answerCount, authorityCount, additionalCount + (optRecord === undefined ? 0 : 1)];
   return Buffer.concat([
     encodeHeader(id, headerFlags, counts),
@@ -104,7 +104,7 @@ function encodeRecord(record: ResourceRecord): Buffer {
  * Adds records as long as there is room. An owner name that was written before is replaced by a pointer to
  * it.
  */
-class Writer {
+class RecordWriter {
   readonly parts: Uint8Array[] = [];
   readonly #offsetsByName = new Map<string, number>();
   readonly #bytesMax: number;

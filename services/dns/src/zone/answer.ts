@@ -10,7 +10,7 @@ import { findTargets, type Target } from './targets.js';
 export const ttlSeconds = 5;
 const versionTtlSeconds = 28_800;
 /** The version of Kubernetes' DNS specification. */
-const specification = '1.1.0';
+const specVersion = '1.1.0';
 /** Limit of the length of a CNAME chain within the cluster. */
 const aliasesMax = 8;
 
@@ -174,7 +174,7 @@ function answerPod(objects: ClusterObjects, remainingLabels: readonly string[], 
 }
 
 function answerVersion(name: string): Answer {
-  return recordsAnswer([{ type: 'TXT', name, ttl: versionTtlSeconds, data: specification }]);
+  return recordsAnswer([{ type: 'TXT', name, ttl: versionTtlSeconds, data: specVersion }]);
 }
 
 function answerZone(objects: ClusterObjects, zone: string, type: string): Answer {

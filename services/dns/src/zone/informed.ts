@@ -22,7 +22,7 @@ export function objectsFromInformers({ namespaces, services, slices }: Informers
     hasNamespace: (name) => namespaces.get(name) !== undefined,
     service: (namespace, name) => services.get(`${namespace}/${name}`),
     slicesOf: (namespace, service) => slicesByService.get(`${namespace}/${service}`),
-    servicesAt: (address) => servicesByIp.get(address),
-    slicesAt: (address) => slicesByIp.get(address),
+    servicesWithIp: (address) => servicesByIp.get(address),
+    slicesWithIp: (address) => slicesByIp.get(address),
   };
 }

@@ -10,9 +10,9 @@ export interface ClusterObjects {
   /** The EndpointSlices of a Service. */
   slicesOf(namespace: string, service: string): readonly EndpointSlice[];
   /** The Services with this ClusterIP (in the form of `canonicalIp`): normally at most one. */
-  servicesAt(address: string): readonly Service[];
+  servicesWithIp(address: string): readonly Service[];
   /** The EndpointSlices with an endpoint at this address. */
-  slicesAt(address: string): readonly EndpointSlice[];
+  slicesWithIp(address: string): readonly EndpointSlice[];
 }
 
 export const serviceNameLabel = 'kubernetes.io/service-name';

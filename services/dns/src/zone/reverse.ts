@@ -20,9 +20,9 @@ export function parseReverseName(labels: readonly string[]): string | undefined 
  * ClusterIP, or `[host, service, namespace]` for each ready endpoint with this address.
  */
 export function findPtrNames(objects: ClusterObjects, address: string): readonly (readonly string[])[] {
-  const services = objects.servicesAt(address);
+  const services = objects.servicesWithIp(address);
   if (services.length > 0) return services.map(({ metadata: { name, namespace = '' } }) => [name, namespace]);
-  const names = objects.slicesAt(address).flatMap(({ metadata, endpoints = [] }) => {
+  const names = objects.slicesWithIp(address).flatMap(({ metadata, endpoints = [] }) => {
     const service = metadata.labels?.[serviceNameLabel];
     if (service === undefined) return [];
     return endpoints

@@ -85,11 +85,11 @@ async function startOrStandBy(context: WireContext, config: GuardedConfig): Prom
  * lost its data, so the supervisor decides.
  */
 function withJoinStatus(debug: WireService): WireService {
-  const status: UnaryHandler = async (request, context) => {
+  const handleStatus: UnaryHandler = async (request, context) => {
     const response = await debug.unary?.['debug.status']?.(request, context);
     return { head: { ...propertiesOf(response?.head), waitsToJoin: true }, payload: noBytes };
   };
-  return { ...debug, unary: { ...debug.unary, 'debug.status': status } };
+  return { ...debug, unary: { ...debug.unary, 'debug.status': handleStatus } };
 }
 
 async function hasFiles({ disk }: World, directory: string): Promise<boolean> {
@@ -123,12 +123,12 @@ async function requireFirstStart(
   const record = await readMemberRecord(world, config.dataDirectory);
   const isJoining = record === undefined && config.initialClusterState === 'existing';
   // A restored member starts from its snapshot, so it does not wait for the other members.
-  const waits = isJoining
+  const shouldWait = isJoining
     ? config.remoteRestore === true
     : config.waitForMembers === true && !(await hasFiles(world, `${config.dataDirectory}/snapshots`));
-  if (waits) await beforeWaiting();
-  if (!isJoining) await requireNeverStarted(context, config, { record, waits });
-  else if (waits) await waitUntilAdded(context, config);
+  if (shouldWait) await beforeWaiting();
+  if (!isJoining) await requireNeverStarted(context, config, { record, waits: shouldWait });
+  else if (shouldWait) await waitUntilAdded(context, config);
 }
 
 const otherMembers = ({ name, initialCluster }: GuardedConfig) =>
@@ -141,7 +141,7 @@ const otherMembers = ({ name, initialCluster }: GuardedConfig) =>
 async function requireNeverStarted(
   context: WireContext,
   config: GuardedConfig,
-  { record, waits }: { readonly record: MemberRecord | undefined; readonly waits: boolean },
+  { record, waits: shouldWait }: { readonly record: MemberRecord | undefined; readonly waits: boolean },
 ): Promise<void> {
   const { name, tls } = config;
   const { id, clusterId } = record ?? createMemberRecord(config);
@@ -165,7 +165,7 @@ async function requireNeverStarted(
       to,
       address,
       tls,
-      retryUntil: waits ? controller.signal : undefined,
+      retryUntil: shouldWait ? controller.signal : undefined,
     });
     if (response === undefined) return;
     unresponsive.delete(to);
@@ -178,7 +178,7 @@ async function requireNeverStarted(
     throw new UnusableDataError(
       `${name} has lost its data: its log is empty, but ${witness} knows that the store has run. ${lostDataRemedy(name)}`,
     );
-  if (waits && unresponsive.size > 0) throw new Error(waitingMessage());
+  if (shouldWait && unresponsive.size > 0) throw new Error(waitingMessage());
 }
 
 /**

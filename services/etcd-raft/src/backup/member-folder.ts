@@ -9,7 +9,7 @@ import type { NewStore, RestorableMember } from './contract.js';
  * attempt.
  */
 const fenceFileName = 'restoring';
-const stagedName = (id: string) => `staged-${id}.db`;
+const stagedFileName = (id: string) => `staged-${id}.db`;
 const isStagedFile = (name: string) => name.startsWith('staged-');
 /**
  * The files and directories that a restore deletes. member.json comes first, so that a crash cannot leave the
@@ -41,7 +41,7 @@ export class MemberFolder implements RestorableMember {
     const { directory } = this.#options;
     await disk.makeDirectory(directory, { private: true });
     for (const name of (await disk.list(directory)).filter(isStagedFile)) await disk.remove(this.#pathOf(name));
-    const file = await disk.open(this.#pathOf(stagedName(id)), { create: true });
+    const file = await disk.open(this.#pathOf(stagedFileName(id)), { create: true });
     try {
       let position = 0;
       const damagedError = () => new Error('the copy of the backup is damaged');
@@ -57,7 +57,7 @@ export class MemberFolder implements RestorableMember {
   }
 
   unstage(id: string): Promise<void> {
-    return this.#world.disk.remove(this.#pathOf(stagedName(id)));
+    return this.#world.disk.remove(this.#pathOf(stagedFileName(id)));
   }
 
   async fence(id: string): Promise<void> {
@@ -74,7 +74,7 @@ export class MemberFolder implements RestorableMember {
       await restoreSnapshot(this.#world, {
         name,
         log,
-        snapshotPath: this.#pathOf(stagedName(id)),
+        snapshotPath: this.#pathOf(stagedFileName(id)),
         dataDirectory: directory,
         initialCluster: members,
         // New ids, so that no message of the old store reaches a member of the new one.

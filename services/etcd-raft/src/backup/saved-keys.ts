@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 import { BoltError } from '../bolt/format.js';
 import { type LoadOptions, loadState, type SnapshotSource } from '../bolt/load-state.js';
 import { saveState } from '../bolt/save-state.js';
-import { withHash } from '../bolt/with-hash.js';
+import { appendHash } from '../bolt/with-hash.js';
 import { noMember } from '../state/members.js';
 import type { StoreState } from '../state/state-machine.js';
 
@@ -63,7 +63,7 @@ export class SavedKeys {
   async *snapshot(): AsyncGenerator<Uint8Array> {
     const yieldToEventLoop = () => new Promise<void>((resolve) => void this.#world.timers.setImmediate(resolve));
     this.#state.finishBatch(0);
-    yield* withHash((await saveState(this.#state, yieldToEventLoop)).chunks);
+    yield* appendHash((await saveState(this.#state, yieldToEventLoop)).chunks);
   }
 
   #apply(operation: Operation): void {

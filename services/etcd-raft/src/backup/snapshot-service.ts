@@ -1,7 +1,7 @@
 import { StoreError, toWireError } from '@kubelab/store';
 import { noBytes, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { hashBytes, withHash } from '../bolt/with-hash.js';
+import { hashBytes, appendHash } from '../bolt/with-hash.js';
 import type { EtcdServer } from '../etcd-server.js';
 import { checkMethodAccess } from '../server/wire/access.js';
 import { backupMethods } from './contract.js';
@@ -22,8 +22,8 @@ export function snapshotService(server: EtcdServer): WireService {
             await server.range({ key: Uint8Array.of(0), countOnly: true }, caller);
           const { header, bytes, chunks } = await server.snapshot(caller);
           stream.send({ head: { revision: header.revision, bytes: bytes + hashBytes }, payload: noBytes });
-          for await (const payload of withHash(chunks)) {
-            await stream.writable();
+          for await (const payload of appendHash(chunks)) {
+            await stream.waitUntilWritable();
             if (!stream.send({ head: null, payload })) return;
           }
         } catch (error) {

@@ -52,14 +52,14 @@ export const alarmCodec = protobuf.message({
   alarm: protobuf.choice(2, ['none', 'noSpace', 'corrupt']),
 });
 
-const userOptions = protobuf.message({ noPassword: protobuf.bool(1) });
+const userOptionsCodec = protobuf.message({ noPassword: protobuf.bool(1) });
 
 /** etcd's `password` is a bcrypt hash. */
-export const user = protobuf.message({
+export const userCodec = protobuf.message({
   name: protobuf.text(1),
   password: protobuf.text(2),
   roles: protobuf.textList(3),
-  options: protobuf.packedReader(4, () => userOptions),
+  options: protobuf.packedReader(4, () => userOptionsCodec),
 });
 
 const permissionCodec = protobuf.message({

@@ -38,7 +38,7 @@ export interface Meta {
   readonly freelist: number;
   /** Number of pages. */
   readonly pageCount: number;
-  readonly transaction: number;
+  readonly transactionId: number;
 }
 
 export interface PageHeader {
@@ -73,7 +73,7 @@ export function writeMeta(target: Buffer, offset: number, meta: Meta): void {
   writeUint64(target, offset + 24, 0);
   writeUint64(target, offset + 32, meta.freelist);
   writeUint64(target, offset + 40, meta.pageCount);
-  writeUint64(target, offset + 48, meta.transaction);
+  writeUint64(target, offset + 48, meta.transactionId);
   target.writeBigUInt64LE(fnv64a(target.subarray(offset, offset + checksumOffset)), offset + checksumOffset);
 }
 
@@ -89,7 +89,7 @@ export function readMeta(bytes: Buffer): Meta | undefined {
     // ignores the freelist.
     freelist: Number(bytes.readBigUInt64LE(32)),
     pageCount: readUint64(bytes, 40),
-    transaction: readUint64(bytes, 48),
+    transactionId: readUint64(bytes, 48),
   };
 }
 

@@ -8,7 +8,7 @@ import {
   keyValueBytes,
   type RevisionKey,
   revisionBytes,
-  separator,
+  revisionSeparator,
   tombstoneBytes,
   tombstoneMark,
   writeField,
@@ -43,15 +43,15 @@ export function readRevisionKey(key: Buffer): RevisionKey {
   const main = key.byteLength < revisionBytes ? -1 : Number(key.readBigUInt64BE(0));
   const sub = key.byteLength < revisionBytes ? -1 : Number(key.readBigUInt64BE(9));
   const isValid = Number.isSafeInteger(main) && main > 0 && sub >= 0 && sub <= 0xffff_ffff;
-  if (!isValid || (key.byteLength !== revisionBytes && !deleted) || key[8] !== separator)
+  if (!isValid || (key.byteLength !== revisionBytes && !deleted) || key[8] !== revisionSeparator)
     throw new BoltError(`no revision: ${key.toString('hex')}`);
   return { main, sub, deleted };
 }
 
 export function tracedKeyValueBytes(version: Version): number {
   const { traceLength } = version;
-  const trace = traceLength === 0 ? 0 : varintBytes(traceTag) + fieldBytes(traceLength);
-  return keyValueBytes(version) + trace;
+  const traceBytes = traceLength === 0 ? 0 : varintBytes(traceTag) + fieldBytes(traceLength);
+  return keyValueBytes(version) + traceBytes;
 }
 
 /** `body` is the concatenation of key, value and trace context. */

@@ -24,28 +24,28 @@ export interface BoltBucket {
  * and the writer share this class, so they split leaves at the same entries.
  */
 export class LeafPacker {
-  #used = pageHeaderBytes;
+  #usedBytes = pageHeaderBytes;
   #entryCount = 0;
 
   get entryCount(): number {
     return this.#entryCount;
   }
 
-  get used(): number {
-    return this.#used;
+  get usedBytes(): number {
+    return this.#usedBytes;
   }
 
   fits(bytes: number): boolean {
-    return this.#entryCount === 0 || this.#used + elementBytes + bytes <= pageBytes;
+    return this.#entryCount === 0 || this.#usedBytes + elementBytes + bytes <= pageBytes;
   }
 
   add(bytes: number): void {
-    this.#used += elementBytes + bytes;
+    this.#usedBytes += elementBytes + bytes;
     this.#entryCount += 1;
   }
 
   clear(): void {
-    this.#used = pageHeaderBytes;
+    this.#usedBytes = pageHeaderBytes;
     this.#entryCount = 0;
   }
 }
@@ -99,7 +99,7 @@ export class BucketPlanner {
 
   #endLeaf(): void {
     this.#leafCount += 1;
-    this.#leafPages += countPages(this.#packer.used);
+    this.#leafPages += countPages(this.#packer.usedBytes);
     this.#packer.clear();
   }
 }

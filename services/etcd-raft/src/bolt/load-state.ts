@@ -7,7 +7,7 @@ import { MvccStore } from '../mvcc/mvcc-store.js';
 import type { Version } from '../mvcc/version.js';
 import { isValidRange } from '../state/permissions.js';
 import { StoreState } from '../state/state-machine.js';
-import { alarmCodec, authKeys, bucketNames, leaseCodec, metaKeys, roleCodec, user } from './etcd-buckets.js';
+import { alarmCodec, authKeys, bucketNames, leaseCodec, metaKeys, roleCodec, userCodec } from './etcd-buckets.js';
 import { BoltError } from './format.js';
 import { readRevisionKey, readVersion } from './key-value.js';
 import { type BoltReader, openBolt } from './reader.js';
@@ -20,7 +20,7 @@ import { hashBytes } from './with-hash.js';
 const pageAlignment = 512;
 const readChunkBytes = 1 << 20;
 /** Password hashes that this store can check; see passwords.adapter.ts. */
-const supportedHash = /^(scrypt\$|$)/;
+const supportedHashPattern = /^(scrypt\$|$)/;
 
 export type SnapshotSource = Pick<DiskFile, 'path' | 'size' | 'read'>;
 
@@ -81,7 +81,7 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
     auth: new Map((await entriesOf(bucketNames.auth)).map(([key, value]) => [key.toString(), value])),
     roles: await entriesOf(bucketNames.roles),
     users: await entriesOf(bucketNames.users),
-    tokenKey: tokenKey(options.clusterId, digest),
+    tokenKey: deriveTokenKey(options.clusterId, digest),
   });
   return { state, usersNeedingPassword };
 }
@@ -89,11 +89,11 @@ export async function loadState(file: SnapshotSource, options: LoadOptions): Pro
 /** Checks the hash. Returns the length of the database and its SHA-256. */
 async function checkHash(
   file: SnapshotSource,
-  skip: boolean,
+  skipCheck: boolean,
 ): Promise<{ readonly bytes: number; readonly digest: Buffer }> {
   const size = await file.size();
   const hasHash = size % pageAlignment === hashBytes;
-  if (!hasHash && !skip)
+  if (!hasHash && !skipCheck)
     throw new BoltError(
       `${file.path} is no whole snapshot: it has no hash at its end (a copy of a member's database has none: --skip-hash-check)`,
     );
@@ -106,7 +106,7 @@ async function checkHash(
     offset += chunk.byteLength;
   }
   const digest = hash.digest();
-  if (hasHash && !skip && !digest.equals(await file.read(bytes, hashBytes)))
+  if (hasHash && !skipCheck && !digest.equals(await file.read(bytes, hashBytes)))
     throw new BoltError(`${file.path} is damaged: it is not what the hash at its end was made of`);
   return { bytes, digest };
 }
@@ -124,7 +124,7 @@ async function readVersions(database: BoltReader, bumpRevision: LoadOptions['bum
   for await (const entries of database.entries(bucketNames.keys))
     for (const { key, value } of entries) {
       const { version, parts } = readVersion(key, value);
-      backend.take(version, parts);
+      backend.addLoaded(version, parts);
     }
   backend.setRevisions(compactRevision, bumpRevision);
   return backend;
@@ -135,7 +135,7 @@ class LoadedBackend extends MemoryBackend {
   #versions: Version[] = [];
   #state: BackendState = super.load().state;
 
-  take(version: Version, parts: readonly Uint8Array[]): void {
+  addLoaded(version: Version, parts: readonly Uint8Array[]): void {
     this.add(version, parts);
     this.#versions.push(version);
   }
@@ -191,11 +191,11 @@ function loadAuth(
     }
   }
   for (const [, value] of authData.users) {
-    const { name, password, roles } = user.decode(value);
+    const { name, password, roles } = userCodec.decode(value);
     throwIfRefused(auth.apply({ type: 'userAdd', user: name, passwordHash: password }), `user ${name}`);
     for (const roleName of roles)
       throwIfRefused(auth.apply({ type: 'userGrantRole', user: name, role: roleName }), `user ${name}`);
-    if (!supportedHash.test(password)) unsupportedUsers.push(name);
+    if (!supportedHashPattern.test(password)) unsupportedUsers.push(name);
   }
   const revision = authData.auth.get(authKeys.revision);
   auth.restoreSettings({
@@ -210,7 +210,7 @@ function loadAuth(
  * Derives the key that signs tokens from the file. Every member computes the same key, the key cannot be
  * computed without the file, and tokens of the previous cluster are invalid.
  */
-function tokenKey(clusterId: ClusterId, digest: Buffer): Uint8Array {
+function deriveTokenKey(clusterId: ClusterId, digest: Buffer): Uint8Array {
   const writer = new ByteWriter().text('kubelab token key').text(clusterId).bytes(digest);
   return createHash('sha256').update(writer.finish()).digest();
 }

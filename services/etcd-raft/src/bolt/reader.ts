@@ -40,13 +40,13 @@ export async function openBolt(file: Pick<DiskFile, 'path' | 'read'>, bytes: num
   const firstMeta = await readMetaAt(file, 0, bytes);
   // The first meta page gives the position of the second. If the first is damaged,
   // all valid page sizes are tried.
-  const sizes: number[] = firstMeta === undefined ? [] : [firstMeta.pageBytes];
-  if (firstMeta === undefined) for (let size = pageBytesMin; size <= pageBytesMax; size *= 2) sizes.push(size);
+  const pageSizes: number[] = firstMeta === undefined ? [] : [firstMeta.pageBytes];
+  if (firstMeta === undefined) for (let pageSize = pageBytesMin; pageSize <= pageBytesMax; pageSize *= 2) pageSizes.push(pageSize);
   let newestMeta = firstMeta;
-  for (const size of sizes) {
-    const secondMeta = await readMetaAt(file, size, bytes);
-    if (secondMeta?.pageBytes !== size) continue;
-    if (newestMeta === undefined || secondMeta.transaction > newestMeta.transaction) newestMeta = secondMeta;
+  for (const pageSize of pageSizes) {
+    const secondMeta = await readMetaAt(file, pageSize, bytes);
+    if (secondMeta?.pageBytes !== pageSize) continue;
+    if (newestMeta === undefined || secondMeta.transactionId > newestMeta.transactionId) newestMeta = secondMeta;
   }
   if (newestMeta === undefined)
     throw new BoltError(`${file.path} is no bbolt database, or its beginning is damaged`);
@@ -63,8 +63,8 @@ async function readMetaAt(
   if (position + pageHeaderBytes + metaBytes > bytes) return undefined;
   const buffer = asBuffer(await file.read(position, pageHeaderBytes + metaBytes));
   const meta = readMeta(buffer.subarray(pageHeaderBytes));
-  const size = meta?.pageBytes ?? 0;
-  return size < pageBytesMin || size > pageBytesMax ? undefined : meta;
+  const pageSize = meta?.pageBytes ?? 0;
+  return pageSize < pageBytesMin || pageSize > pageBytesMax ? undefined : meta;
 }
 
 /** Reads a database that is not being written. All numbers in the file are checked before they are used. */

@@ -11,7 +11,7 @@ import {
   leaseCodec,
   metaKeys,
   roleCodec,
-  user,
+  userCodec,
 } from './etcd-buckets.js';
 import { encodeRevisionKey, tracedKeyValueBytes, writeTracedKeyValue } from './key-value.js';
 import type { BoltBucket, EntryBatch } from './layout.js';
@@ -31,7 +31,7 @@ export interface SavedState {
  * not affect the result. It needs memory for one chunk, and about 40 bytes per page.
  */
 export async function saveState(state: StoreState, yieldToEventLoop: () => Promise<void>): Promise<SavedState> {
-  const view = state.store.view();
+  const view = state.store.openView();
   try {
     const plan = await planBolt(buildBuckets(state, view), yieldToEventLoop);
     return { bytes: plan.bytes, chunks: releasingIterator(writeBolt(plan), view.release, yieldToEventLoop) };
@@ -80,9 +80,9 @@ function buildBuckets(state: StoreState, view: StoreView): readonly BoltBucket[]
   const compactionKeys = compactRevision === 0 ? [] : [metaKeys.scheduledCompaction, metaKeys.finishedCompaction];
   const { auth } = state;
   return [
-    { name: bucketNames.keys, batches: view.segments.map((piece) => new VersionPiece(piece, view)) },
+    { name: bucketNames.keys, batches: view.segments.map((piece) => new VersionBatch(piece, view)) },
     buildBucket(bucketNames.meta, [
-      [metaKeys.consistentIndex, uint64(BigInt(appliedIndex))],
+      [metaKeys.consistentIndex, encodeUint64(BigInt(appliedIndex))],
       ...compactionKeys.map((key) => [key, encodeRevisionKey(compactRevision)] as const),
     ]),
     buildBucket(bucketNames.leases, leaseEntries(state)),
@@ -92,7 +92,7 @@ function buildBuckets(state: StoreState, view: StoreView): readonly BoltBucket[]
     ),
     buildBucket(bucketNames.auth, [
       [authKeys.enabled, Buffer.of(auth.enabled ? 1 : 0)],
-      [authKeys.revision, uint64(BigInt(auth.revision))],
+      [authKeys.revision, encodeUint64(BigInt(auth.revision))],
     ]),
     buildBucket(bucketNames.users, userEntries(state)),
     buildBucket(bucketNames.roles, roleEntries(state)),
@@ -109,15 +109,15 @@ const noBytes = new Uint8Array(0);
 function leaseEntries({ lessor }: StoreState): readonly Entry[] {
   return lessor.ids().map((id) => {
     const { ttl, remainingTtl } = lessor.get(id) ?? { ttl: 0, remainingTtl: 0 };
-    return [uint64(id), leaseCodec.encode({ id, ttl, remainingTtl })];
+    return [encodeUint64(id), leaseCodec.encode({ id, ttl, remainingTtl })];
   });
 }
 
 function userEntries({ auth }: StoreState): readonly Entry[] {
-  return auth.users().map((name) => {
-    const { passwordHash = '', roles = [] } = auth.user(name) ?? {};
+  return auth.userNames().map((name) => {
+    const { passwordHash = '', roles = [] } = auth.getUser(name) ?? {};
     const options = { noPassword: passwordHash === '' };
-    return [name, user.encode({ name, password: passwordHash, roles, options })];
+    return [name, userCodec.encode({ name, password: passwordHash, roles, options })];
   });
 }
 
@@ -139,19 +139,19 @@ function memberEntries(state: StoreState): readonly Entry[] {
   });
 }
 
-function uint64(value: bigint): Buffer {
+function encodeUint64(value: bigint): Buffer {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64BE(BigInt.asUintN(64, value));
   return bytes;
 }
 
 export function buildBucket(name: string, entries: readonly Entry[]): BoltBucket {
-  const sorted = entries
+  const sortedEntries = entries
     .map(([key, value]) => [typeof key === 'string' ? Buffer.from(key) : key, value] as const)
     .sort(([a], [b]) => Buffer.compare(a, b));
   const batches: EntryBatch[] = [];
-  for (let index = 0; index < sorted.length; index += batchLength)
-    batches.push(entryBatch(sorted.slice(index, index + batchLength)));
+  for (let index = 0; index < sortedEntries.length; index += batchLength)
+    batches.push(entryBatch(sortedEntries.slice(index, index + batchLength)));
   return { name, batches };
 }
 
@@ -173,7 +173,7 @@ function entryBatch(entries: readonly (readonly [Uint8Array, Uint8Array])[]): En
  * A batch of key versions to write. It skips versions that are compacted but not yet freed, and stays the
  * same while the snapshot is written.
  */
-class VersionPiece implements EntryBatch {
+class VersionBatch implements EntryBatch {
   readonly #allVersions: readonly Version[];
   readonly #view: StoreView;
   #cachedVersions: readonly Version[] | undefined;
@@ -188,15 +188,15 @@ class VersionPiece implements EntryBatch {
   }
 
   keyBytes(index: number): number {
-    return revisionKeyBytes(this.#version(index));
+    return revisionKeyBytes(this.#versionAt(index));
   }
 
   valueBytes(index: number): number {
-    return tracedKeyValueBytes(this.#version(index));
+    return tracedKeyValueBytes(this.#versionAt(index));
   }
 
   write(index: number, target: Buffer, offset: number): void {
-    const version = this.#version(index);
+    const version = this.#versionAt(index);
     writeRevisionKey(target, offset, version);
     writeTracedKeyValue(target, offset + revisionKeyBytes(version), version, this.#view.readBody(version));
   }
@@ -213,7 +213,7 @@ class VersionPiece implements EntryBatch {
     return this.#allVersions.some(isCompacted) ? this.#allVersions.filter((version) => !isCompacted(version)) : this.#allVersions;
   }
 
-  #version(index: number): Version {
+  #versionAt(index: number): Version {
     const version = this.#versions[index];
     if (version === undefined) throw new RangeError(`no version ${index} of ${this.#versions.length}`);
     return version;

@@ -8,7 +8,7 @@ const chunkBytesMax = 1 << 20;
  * Yields a snapshot file: the database in chunks that fit into an RPC message, followed by its SHA-256 hash.
  * The chunks are copied, because streams queue them while the database writer reuses its buffers.
  */
-export async function* withHash(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+export async function* appendHash(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
   for await (const chunk of chunks) {
     hash.update(chunk);
@@ -26,9 +26,9 @@ export async function* verifyTrailingHash(
   const hash = createHash('sha256');
   let tail = Buffer.alloc(0);
   for await (const chunk of chunks) {
-    const unhashed = Buffer.concat([tail, chunk]);
-    hash.update(unhashed.subarray(0, -hashBytes));
-    tail = unhashed.subarray(-hashBytes);
+    const unhashedBytes = Buffer.concat([tail, chunk]);
+    hash.update(unhashedBytes.subarray(0, -hashBytes));
+    tail = unhashedBytes.subarray(-hashBytes);
     yield chunk;
   }
   if (!hash.digest().equals(tail)) throw makeError();

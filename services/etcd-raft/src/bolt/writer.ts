@@ -55,8 +55,8 @@ export async function planBolt(
     const layout = planner.finish();
     const firstPage = page;
     page += layout.pages;
-    const top = layout.branchCounts.length === 0 ? layout.pages : layout.branchPages;
-    plannedBuckets.push({ ...layout, name, batches, firstPage, root: page - top });
+    const rootPages = layout.branchCounts.length === 0 ? layout.pages : layout.branchPages;
+    plannedBuckets.push({ ...layout, name, batches, firstPage, root: page - rootPages });
   }
   const root = page;
   const rootPlanner = new BucketPlanner();
@@ -86,7 +86,7 @@ function encodeReservedPages({ root, pages: pageCount }: BoltPlan): Buffer {
   const target = Buffer.alloc(reservedPages * pageBytes);
   for (const page of [0, 1]) {
     writePageHeader(target, page * pageBytes, { page, kind: pageKinds.meta, elementCount: 0, overflowPages: 0 });
-    const meta = { pageBytes, root, freelist: 2, pageCount, transaction: page };
+    const meta = { pageBytes, root, freelist: 2, pageCount, transactionId: page };
     writeMeta(target, page * pageBytes + pageHeaderBytes, meta);
   }
   writePageHeader(target, 2 * pageBytes, { page: 2, kind: pageKinds.freelist, elementCount: 0, overflowPages: 0 });
@@ -153,7 +153,7 @@ function* encodeBucket(bucket: PlannedBucket): Generator<Uint8Array, void, undef
     }
     nodes = parentLevel;
   }
-  const finalChunk = chunkBuffer.take();
+  const finalChunk = chunkBuffer.takeChunk();
   if (finalChunk !== undefined) yield finalChunk;
   if (page !== bucket.firstPage + bucket.pages)
     throw new Error(`bucket ${bucket.name} ends before page ${page}, not ${bucket.firstPage + bucket.pages}`);
@@ -204,7 +204,7 @@ class Leaf {
 
   /** Size including overflow pages. */
   get bytes(): number {
-    return countPages(this.#packer.used) * pageBytes;
+    return countPages(this.#packer.usedBytes) * pageBytes;
   }
 
   fits(bytes: number): boolean {
@@ -294,7 +294,7 @@ class TreeLevel {
  */
 class ChunkBuffer {
   #target = Buffer.alloc(0);
-  #spare = Buffer.alloc(0);
+  #spareBuffer = Buffer.alloc(0);
   #offset = 0;
 
   get target(): Buffer {
@@ -311,7 +311,7 @@ class ChunkBuffer {
    */
   reserve(bytes: number): Uint8Array | undefined {
     if (this.#offset + bytes <= this.#target.byteLength) return undefined;
-    const fullChunk = this.take();
+    const fullChunk = this.takeChunk();
     if (this.#target.byteLength < bytes) this.#target = Buffer.allocUnsafeSlow(Math.max(chunkBytes, bytes));
     return fullChunk;
   }
@@ -320,10 +320,10 @@ class ChunkBuffer {
     this.#offset += bytes;
   }
 
-  take(): Uint8Array | undefined {
-    const taken = this.#offset === 0 ? undefined : this.#target.subarray(0, this.#offset);
-    [this.#target, this.#spare] = [this.#spare, this.#target];
+  takeChunk(): Uint8Array | undefined {
+    const chunk = this.#offset === 0 ? undefined : this.#target.subarray(0, this.#offset);
+    [this.#target, this.#spareBuffer] = [this.#spareBuffer, this.#target];
     this.#offset = 0;
-    return taken;
+    return chunk;
   }
 }

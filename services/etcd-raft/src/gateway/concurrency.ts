@@ -134,7 +134,7 @@ async function acquire(
   const key = Buffer.concat([prefix, Buffer.from(lease.toString(16))]);
   const candidate = await createCandidate(server, { key, lease, value }, caller);
   try {
-    const header = await waitForOlder(server, { prefix, beforeRevision: candidate.revision }, caller);
+    const header = await waitForOlderKeys(server, { prefix, beforeRevision: candidate.revision }, caller);
     const lockRange = await server.range({ key }, caller);
     if (lockRange.kvs[0]?.createRevision !== candidate.revision)
       throw invalidArgument('mutex: session is expired');
@@ -189,7 +189,7 @@ async function runIfKeyOwned(
  * Waits until no older key exists. It always watches the youngest of the older keys, so that each
  * deletion wakes only one waiter.
  */
-async function waitForOlder(
+async function waitForOlderKeys(
   server: EtcdServer,
   { prefix, beforeRevision }: { readonly prefix: Uint8Array; readonly beforeRevision: number },
   caller: Caller,

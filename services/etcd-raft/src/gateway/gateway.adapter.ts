@@ -98,7 +98,7 @@ function registerUnary(grpcServer: Server, handler: UnaryGrpcHandler, context: C
     (rejection === undefined ? handler.handle(grpcCall.request, caller) : Promise.reject(rejection))
       .then(
         (response) => reply(null, response),
-        (error: unknown) => reply(statusOf(handler.path, error, caller, context)),
+        (error: unknown) => reply(toErrorStatus(handler.path, error, caller, context)),
       )
       .finally(cleanup);
   };
@@ -137,7 +137,7 @@ function registerStream(grpcServer: Server, handler: StreamGrpcHandler, context:
         () => grpcCall.end(),
         (error: unknown) => {
           // If the client has disconnected, reading fails too, and nobody can receive a status.
-          if (!caller.signal.aborted) grpcCall.emit('error', statusOf(handler.path, error, caller, context));
+          if (!caller.signal.aborted) grpcCall.emit('error', toErrorStatus(handler.path, error, caller, context));
         },
       )
       .finally(() => {
@@ -159,16 +159,16 @@ function beginCall(
 ): { readonly caller: Caller; readonly cleanup: () => void; readonly abortCall: (reason: StoreError) => void } {
   const callController = new AbortController();
   const abortCall = (reason: StoreError) => callController.abort(reason);
-  const stop = () => abortCall(serverStopped());
+  const onShutdown = () => abortCall(serverStopped());
   grpcCall.on('cancelled', () => callController.abort());
-  shutdown.signal.addEventListener('abort', stop, { once: true });
-  if (shutdown.signal.aborted) stop();
+  shutdown.signal.addEventListener('abort', onShutdown, { once: true });
+  if (shutdown.signal.aborted) onShutdown();
   grpcCall.on('error', (error: unknown) => telemetry.log.debug({ error, path }, 'a gRPC call failed'));
   const identity = identityOf(grpcCall);
   const getMetadata = (key: string) => firstMetadataValue(grpcCall.metadata, key);
   return {
     caller: extractCaller({ getMetadata, identity, signal: callController.signal }),
-    cleanup: () => shutdown.signal.removeEventListener('abort', stop),
+    cleanup: () => shutdown.signal.removeEventListener('abort', onShutdown),
     abortCall,
   };
 }
@@ -223,7 +223,7 @@ function serverStopped(): StoreError {
 }
 
 /** Unexpected errors are logged in full; the client gets only their message. */
-function statusOf(path: string, error: unknown, caller: Caller, { telemetry, shutdown }: Context): GrpcStatus {
+function toErrorStatus(path: string, error: unknown, caller: Caller, { telemetry, shutdown }: Context): GrpcStatus {
   if (shutdown.signal.aborted && !(error instanceof StoreError)) return toGrpcStatus(serverStopped());
   if (!(error instanceof StoreError) && !caller.signal.aborted)
     telemetry.log.warn({ error, path, trace: caller.trace }, 'a gRPC call failed with an unexpected error');
@@ -239,7 +239,7 @@ class CallOutput implements ByteOutput {
   constructor(call: ServerDuplexStream<Buffer, Buffer>, signal: AbortSignal) {
     this.#call = call;
     this.#signal = signal;
-    signal.addEventListener('abort', () => this.#wake(), { once: true });
+    signal.addEventListener('abort', () => this.#wakeWaiters(), { once: true });
   }
 
   get writable(): boolean {
@@ -251,7 +251,7 @@ class CallOutput implements ByteOutput {
     this.#queuedBytes += message.byteLength;
     this.#call.write(message, () => {
       this.#queuedBytes -= message.byteLength;
-      if (this.writable) this.#wake();
+      if (this.writable) this.#wakeWaiters();
     });
   }
 
@@ -260,7 +260,7 @@ class CallOutput implements ByteOutput {
     return new Promise((resolve) => this.#waiters.push(resolve));
   }
 
-  #wake(): void {
+  #wakeWaiters(): void {
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const waiter of waiters) waiter();

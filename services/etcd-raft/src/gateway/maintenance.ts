@@ -43,17 +43,17 @@ export async function sendSnapshot(
 ): Promise<void> {
   const { header, bytes, chunks, output, signal } = options;
   const hash = createHash('sha256');
-  let sent = 0;
-  const send = async (blob: Uint8Array) => {
+  let sentBytes = 0;
+  const sendBlob = async (blob: Uint8Array) => {
     hash.update(blob);
-    sent += blob.byteLength;
-    output.send({ header, remainingBytes: Math.max(0, bytes - sent), blob });
+    sentBytes += blob.byteLength;
+    output.send({ header, remainingBytes: Math.max(0, bytes - sentBytes), blob });
     await output.drained();
     signal.throwIfAborted();
   };
   for await (const chunk of chunks)
     for (let offset = 0; offset < chunk.byteLength; offset += blobBytesMax)
-      await send(chunk.subarray(offset, offset + blobBytesMax));
+      await sendBlob(chunk.subarray(offset, offset + blobBytesMax));
   // The hash follows the database. etcdctl recognizes it by the length of the file: pages are a multiple of
   // 512 bytes, and the hash adds 32.
   output.send({ header, blob: hash.digest() });

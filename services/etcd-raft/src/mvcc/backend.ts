@@ -65,11 +65,11 @@ export interface Backend {
    */
   commit(state: BackendState | undefined): void;
   /** Resolves when everything committed so far is durable; rejects if writing fails. */
-  settled(): Promise<void>;
+  flush(): Promise<void>;
   /** Removes all versions and meta. */
   clear(): void;
   /** True while some slabs are sparsely used, so that moving bodies out of them can free memory. */
-  readonly sparse: boolean;
+  readonly hasSparseSlabs: boolean;
   /** Moves a body out of a sparse slab. */
   moveBody(version: Version): void;
   /** Compresses some of the bodies in memory. */
@@ -115,7 +115,7 @@ export class MetaMap implements BackendMeta {
   }
 
   /** Returns the keys changed since the previous call. */
-  takeDirty(): readonly string[] {
+  takeDirtyKeys(): readonly string[] {
     const keys = [...this.#dirtyKeys];
     this.#dirtyKeys.clear();
     return keys;

@@ -28,7 +28,7 @@ export function createHashFilter(options: {
     if (version.main > revision) return false;
     if (version.main > compactRevision) return true;
     if (isEmpty) return !version.isCompactedAt(compactRevision);
-    return !version.deleted && !version.supersededBy(revision);
+    return !version.deleted && !version.isSupersededAt(revision);
   };
 }
 

@@ -17,7 +17,7 @@ const unboundedEnd = '\u0100';
  */
 export class IntervalIndex<T extends Interval> {
   readonly #intervals = new Set<T>();
-  #sorted: T[] = [];
+  #sortedIntervals: T[] = [];
   #maxHigh: string[] = [];
   #isSorted = true;
 
@@ -37,20 +37,20 @@ export class IntervalIndex<T extends Interval> {
   visit(name: KeyName, visitor: (interval: T) => void): void {
     if (this.#intervals.size === 0) return;
     if (!this.#isSorted) this.#sort();
-    this.#visit(name, 0, this.#sorted.length, visitor);
+    this.#visitSubtree(name, 0, this.#sortedIntervals.length, visitor);
   }
 
   #sort(): void {
-    this.#sorted = [...this.#intervals].sort((a, b) => (a.low < b.low ? -1 : a.low > b.low ? 1 : 0));
-    this.#maxHigh = new Array<string>(this.#sorted.length).fill('');
-    this.#computeMaxHigh(0, this.#sorted.length);
+    this.#sortedIntervals = [...this.#intervals].sort((a, b) => (a.low < b.low ? -1 : a.low > b.low ? 1 : 0));
+    this.#maxHigh = new Array<string>(this.#sortedIntervals.length).fill('');
+    this.#computeMaxHigh(0, this.#sortedIntervals.length);
     this.#isSorted = true;
   }
 
   #computeMaxHigh(from: number, to: number): string {
     if (from >= to) return '';
     const middle = (from + to) >> 1;
-    const interval = this.#sorted[middle];
+    const interval = this.#sortedIntervals[middle];
     let max = interval === undefined ? '' : (interval.high ?? unboundedEnd);
     for (const high of [this.#computeMaxHigh(from, middle), this.#computeMaxHigh(middle + 1, to)])
       if (high > max) max = high;
@@ -58,14 +58,14 @@ export class IntervalIndex<T extends Interval> {
     return max;
   }
 
-  #visit(name: KeyName, from: number, to: number, visitor: (interval: T) => void): void {
+  #visitSubtree(name: KeyName, from: number, to: number, visitor: (interval: T) => void): void {
     if (from >= to) return;
     const middle = (from + to) >> 1;
-    const interval = this.#sorted[middle];
+    const interval = this.#sortedIntervals[middle];
     if (interval === undefined || (this.#maxHigh[middle] ?? '') <= name) return;
-    this.#visit(name, from, middle, visitor);
+    this.#visitSubtree(name, from, middle, visitor);
     if (interval.low > name) return;
     if ((interval.high ?? unboundedEnd) > name) visitor(interval);
-    this.#visit(name, middle + 1, to, visitor);
+    this.#visitSubtree(name, middle + 1, to, visitor);
   }
 }

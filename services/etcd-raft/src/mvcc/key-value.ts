@@ -10,7 +10,7 @@ import type { Version } from './version.js';
  */
 export const revisionBytes = 17;
 export const tombstoneBytes = revisionBytes + 1;
-export const separator = 0x5f;
+export const revisionSeparator = 0x5f;
 export const tombstoneMark = 0x74;
 
 export interface RevisionKey {
@@ -26,7 +26,7 @@ export function revisionKeyBytes({ deleted }: RevisionKey): number {
 export function writeRevisionKey(target: Buffer, offset: number, { main, sub, deleted }: RevisionKey): void {
   target.writeUInt32BE(Math.floor(main / 2 ** 32), offset);
   target.writeUInt32BE(main % 2 ** 32, offset + 4);
-  target[offset + 8] = separator;
+  target[offset + 8] = revisionSeparator;
   target.writeUInt32BE(0, offset + 9);
   target.writeUInt32BE(sub, offset + 13);
   if (deleted) target[offset + revisionBytes] = tombstoneMark;
@@ -35,7 +35,7 @@ export function writeRevisionKey(target: Buffer, offset: number, { main, sub, de
 /**
  * A tag is the field's number times 8, plus the wire type: 0 for a number, 2 for bytes. Each takes one byte.
  */
-const tags = { key: 0x0a, createRevision: 0x10, modRevision: 0x18, version: 0x20, value: 0x2a, lease: 0x30 };
+const fieldTags = { key: 0x0a, createRevision: 0x10, modRevision: 0x18, version: 0x20, value: 0x2a, lease: 0x30 };
 
 export function keyValueBytes(version: Version): number {
   const { name, valueLength, createRevision, main, lease } = version;
@@ -43,23 +43,23 @@ export function keyValueBytes(version: Version): number {
   if (version.deleted) return keyBytes;
   const numberBytes = 3 + varintBytes(createRevision) + varintBytes(main) + varintBytes(version.version);
   const valueBytes = valueLength === 0 ? 0 : 1 + fieldBytes(valueLength);
-  return keyBytes + numberBytes + valueBytes + (lease === 0n ? 0 : 1 + bigVarintBytes(unsigned(lease)));
+  return keyBytes + numberBytes + valueBytes + (lease === 0n ? 0 : 1 + bigVarintBytes(toUnsigned(lease)));
 }
 
 /** `body` begins with the key, then the value. Returns the position after the message. */
 export function writeKeyValue(target: Buffer, start: number, version: Version, body: Uint8Array): number {
   const { createRevision, main, valueLength, lease } = version;
   const keyLength = version.name.length;
-  let offset = writeField(target, start, tags.key, body.subarray(0, keyLength));
+  let offset = writeField(target, start, fieldTags.key, body.subarray(0, keyLength));
   if (version.deleted) return offset;
-  offset = writeNumber(target, offset, tags.createRevision, createRevision);
-  offset = writeNumber(target, offset, tags.modRevision, main);
-  offset = writeNumber(target, offset, tags.version, version.version);
+  offset = writeNumber(target, offset, fieldTags.createRevision, createRevision);
+  offset = writeNumber(target, offset, fieldTags.modRevision, main);
+  offset = writeNumber(target, offset, fieldTags.version, version.version);
   if (valueLength > 0)
-    offset = writeField(target, offset, tags.value, body.subarray(keyLength, keyLength + valueLength));
+    offset = writeField(target, offset, fieldTags.value, body.subarray(keyLength, keyLength + valueLength));
   if (lease === 0n) return offset;
-  target[offset] = tags.lease;
-  return writeBigVarint(target, offset + 1, unsigned(lease));
+  target[offset] = fieldTags.lease;
+  return writeBigVarint(target, offset + 1, toUnsigned(lease));
 }
 
 /** The encoded size of a length prefix plus `length` bytes. */
@@ -79,6 +79,6 @@ function writeNumber(target: Buffer, offset: number, tag: number, value: number)
   return writeVarint(target, offset + 1, value);
 }
 
-function unsigned(lease: LeaseId): bigint {
+function toUnsigned(lease: LeaseId): bigint {
   return BigInt.asUintN(64, lease);
 }

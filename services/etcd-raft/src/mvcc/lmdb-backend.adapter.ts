@@ -88,13 +88,13 @@ export class LmdbBackend implements Backend {
   #epoch = 0;
   #database: RootDatabase<Buffer, Buffer>;
   /** Versions added after the last commit(). */
-  #uncommitted: Version[] = [];
+  #uncommittedVersions: Version[] = [];
   #uncommittedBytes = 0;
   #isClearPending = false;
   /** Committed changes, one element per transaction, in order. */
   #queue: WriteBatch[] = [];
   #queuedBytes = 0;
-  #writing: Promise<void> | undefined;
+  #activeWrite: Promise<void> | undefined;
   #writingBytes = 0;
   #writeTimer: NodeJS.Timeout | undefined;
   #lastWriteAtMs = Number.NEGATIVE_INFINITY;
@@ -145,7 +145,7 @@ export class LmdbBackend implements Backend {
       const keyLength = value.readUInt32BE(0);
       this.meta.put(value.toString('utf8', 4, 4 + keyLength), value.subarray(4 + keyLength));
     }
-    this.meta.takeDirty();
+    this.meta.takeDirtyKeys();
     this.#durableIndex = state.appliedIndex;
     const versions = this.#database
       .getRange({ start: versionsStart, end: versionsEnd })
@@ -155,7 +155,7 @@ export class LmdbBackend implements Backend {
 
   add(version: Version, parts: readonly Uint8Array[]): void {
     this.#arena.place(version, parts);
-    this.#uncommitted.push(version);
+    this.#uncommittedVersions.push(version);
     this.#uncommittedBytes += recordBytes(version);
   }
 
@@ -176,7 +176,7 @@ export class LmdbBackend implements Backend {
       batch.removedVersions.push(version);
       this.#addQueuedBytes(batch, versionKeyBytes);
     }
-    this.#writeSoon();
+    this.#scheduleWrite();
   }
 
   commit(state: BackendState | undefined): void {
@@ -188,23 +188,23 @@ export class LmdbBackend implements Backend {
     }
     const batch = this.#currentBatch();
     batch.state = { value: state };
-    for (const version of this.#uncommitted) batch.addedVersions.add(version);
+    for (const version of this.#uncommittedVersions) batch.addedVersions.add(version);
     this.#addQueuedBytes(batch, this.#uncommittedBytes);
-    for (const key of this.meta.takeDirty()) {
+    for (const key of this.meta.takeDirtyKeys()) {
       const value = this.meta.get(key);
       batch.meta.set(key, value);
       this.#addQueuedBytes(batch, key.length + (value?.byteLength ?? 0));
     }
     this.#isClearPending = false;
-    this.#uncommitted = [];
+    this.#uncommittedVersions = [];
     this.#uncommittedBytes = 0;
-    this.#writeSoon();
+    this.#scheduleWrite();
   }
 
-  async settled(): Promise<void> {
-    while (this.#failure === undefined && (this.#writing !== undefined || this.#queue.length > 0)) {
+  async flush(): Promise<void> {
+    while (this.#failure === undefined && (this.#activeWrite !== undefined || this.#queue.length > 0)) {
       this.#writeNextBatch();
-      await this.#writing;
+      await this.#activeWrite;
     }
     if (this.#failure !== undefined)
       throw new Error(`${this.#path} cannot be written`, { cause: this.#failure });
@@ -216,35 +216,35 @@ export class LmdbBackend implements Backend {
     this.#epoch += 1;
     this.#cachedBatches.length = 0;
     this.#cachedBytes = 0;
-    this.#uncommitted = [];
+    this.#uncommittedVersions = [];
     this.#uncommittedBytes = 0;
     this.#isClearPending = true;
   }
 
   /** Bodies in memory are a first-in, first-out cache, so slabs do not stay sparse for long. */
-  readonly sparse = false;
+  readonly hasSparseSlabs = false;
 
   moveBody(_version: Version): void {
-    // See `sparse`.
+    // See `hasSparseSlabs`.
   }
 
   /** Copies the data in use to a new file, which then replaces the old one. Reads continue meanwhile. */
   async defragment(): Promise<void> {
     // Loop, because a concurrent defragment() call may have started its copy while this call waited.
-    do await this.settled();
-    while (this.#writing !== undefined);
+    do await this.flush();
+    while (this.#activeWrite !== undefined);
     this.#defragmentCount += 1;
     const path = `${this.#path}.defragment-${this.#defragmentCount}`;
-    this.#writing = this.#replaceWithCompactCopy(path).finally(() => {
-      this.#writing = undefined;
+    this.#activeWrite = this.#replaceWithCompactCopy(path).finally(() => {
+      this.#activeWrite = undefined;
     });
-    await this.#writing;
-    this.#writeSoon();
+    await this.#activeWrite;
+    this.#scheduleWrite();
   }
 
   async close(): Promise<void> {
     try {
-      await this.settled();
+      await this.flush();
     } finally {
       clearTimeout(this.#writeTimer);
       await this.#database.close();
@@ -264,9 +264,9 @@ export class LmdbBackend implements Backend {
     this.#queuedBytes += bytes;
   }
 
-  #writeSoon(): void {
+  #scheduleWrite(): void {
     const [nextBatch] = this.#queue;
-    if (this.#writing !== undefined || nextBatch === undefined || this.#failure !== undefined) return;
+    if (this.#activeWrite !== undefined || nextBatch === undefined || this.#failure !== undefined) return;
     if (nextBatch.bytes >= batchBytesMax) this.#writeNextBatch();
     else if (this.#writeTimer === undefined) {
       const delayMs = this.#lastWriteAtMs + this.#writeIntervalMs - performance.now();
@@ -277,20 +277,20 @@ export class LmdbBackend implements Backend {
   #writeNextBatch(): void {
     clearTimeout(this.#writeTimer);
     this.#writeTimer = undefined;
-    if (this.#writing !== undefined || this.#failure !== undefined) return;
+    if (this.#activeWrite !== undefined || this.#failure !== undefined) return;
     const batch = this.#queue.shift();
     if (batch === undefined) return;
     this.#queuedBytes -= batch.bytes;
     this.#writingBytes = batch.bytes;
     this.#lastWriteAtMs = performance.now();
-    this.#writing = this.#writeBatch(batch)
+    this.#activeWrite = this.#writeBatch(batch)
       .catch((error: unknown) => {
         this.#failure = error ?? new Error('unknown');
       })
       .finally(() => {
-        this.#writing = undefined;
+        this.#activeWrite = undefined;
         this.#writingBytes = 0;
-        this.#writeSoon();
+        this.#scheduleWrite();
       });
   }
 
@@ -302,7 +302,7 @@ export class LmdbBackend implements Backend {
       await database.remove(stateKey);
       await database.clearAsync();
     }
-    const isDurable = await this.#transaction(database, batch);
+    const isDurable = await this.#runTransaction(database, batch);
     if (!isDurable) throw new Error('a transaction was not executed');
     database.resetReadTxn();
     this.#fileBytes = measureFile(database);
@@ -312,7 +312,7 @@ export class LmdbBackend implements Backend {
   }
 
   /** Resolves when the transaction is durable. False if it was not executed. */
-  #transaction(database: RootDatabase<Buffer, Buffer>, batch: WriteBatch): Promise<boolean> {
+  #runTransaction(database: RootDatabase<Buffer, Buffer>, batch: WriteBatch): Promise<boolean> {
     const { state, addedVersions, removedVersions, meta } = batch;
     let bytes = 0;
     for (const version of addedVersions) bytes += recordBytes(version);
@@ -358,11 +358,11 @@ export class LmdbBackend implements Backend {
   async #replaceWithCompactCopy(path: string): Promise<void> {
     const oldDatabase = this.#database;
     await oldDatabase.backup(path, true);
-    await sync(path);
+    await syncPath(path);
     const database = openPrivateDatabase(path);
     // Open files can be renamed. After a crash there is either the old file or the new one.
     await rename(path, this.#path);
-    await sync(dirname(this.#path));
+    await syncPath(dirname(this.#path));
     this.#database = database;
     this.#fileBytes = measureFile(database);
     await oldDatabase.close();
@@ -393,7 +393,7 @@ function openDatabase(path: string): RootDatabase<Buffer, Buffer> {
 }
 
 /** Syncs a file or a directory. */
-async function sync(path: string): Promise<void> {
+async function syncPath(path: string): Promise<void> {
   const handle = await openForSync(path, 'r');
   try {
     await handle.sync();
@@ -459,7 +459,7 @@ function measureFile(database: RootDatabase<Buffer, Buffer>): FileBytes {
   };
   const pageBytes = readStat('pageSize');
   // The 2 stands for LMDB's two meta pages.
-  const used =
+  const usedPages =
     2 + readStat('treeBranchPageCount') + readStat('treeLeafPageCount') + readStat('overflowPages');
-  return { total: (readStat('lastPageNumber') + 1) * pageBytes, used: used * pageBytes };
+  return { total: (readStat('lastPageNumber') + 1) * pageBytes, used: usedPages * pageBytes };
 }

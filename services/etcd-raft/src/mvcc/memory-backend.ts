@@ -17,17 +17,17 @@ export class MemoryBackend implements Backend {
   readonly durableIndex = 0;
   readonly backlogBytes = 0;
   readonly #arena = new Arena();
-  #versions = 0;
+  #versionCount = 0;
 
   get bytes(): number {
-    return this.#arena.bytes + this.#versions * versionOverheadBytes + this.meta.bytes;
+    return this.#arena.bytes + this.#versionCount * versionOverheadBytes + this.meta.bytes;
   }
 
   get bytesInUse(): number {
-    return this.#arena.liveBytes + this.#versions * versionOverheadBytes + this.meta.bytes;
+    return this.#arena.liveBytes + this.#versionCount * versionOverheadBytes + this.meta.bytes;
   }
 
-  get sparse(): boolean {
+  get hasSparseSlabs(): boolean {
     return this.#arena.hasSparseSlabs;
   }
 
@@ -37,7 +37,7 @@ export class MemoryBackend implements Backend {
 
   add(version: Version, parts: readonly Uint8Array[]): void {
     this.#arena.place(version, parts);
-    this.#versions += 1;
+    this.#versionCount += 1;
   }
 
   readBody(version: Version): Uint8Array {
@@ -49,21 +49,21 @@ export class MemoryBackend implements Backend {
       if (version.slab !== undefined) this.#arena.free(version.slab, version.bodyLength);
       version.slab = undefined;
     }
-    this.#versions -= versions.length;
+    this.#versionCount -= versions.length;
   }
 
   commit(_state: BackendState | undefined): void {
-    this.meta.takeDirty();
+    this.meta.takeDirtyKeys();
   }
 
-  async settled(): Promise<void> {
+  async flush(): Promise<void> {
     // Nothing is written to disk.
   }
 
   clear(): void {
     this.#arena.clear();
     this.meta.clear();
-    this.#versions = 0;
+    this.#versionCount = 0;
   }
 
   moveBody(version: Version): void {

@@ -277,7 +277,7 @@ export class MvccStore {
    * Like snapshot(), for writers of other formats. Compaction frees nothing until release() is called.
    * Reading a body throws if the state was replaced meanwhile. Throws while the state is being replaced.
    */
-  view(): StoreView {
+  openView(): StoreView {
     this.#throwIfRestoring();
     const { generation } = this.#readers;
     const release = this.#readers.hold();
@@ -302,13 +302,13 @@ export class MvccStore {
     const { meta } = this;
     const restoredState = await readSnapshot(chunks, {
       addMeta: (key, value) => meta.put(key, value),
-      version: (version, body) => {
+      addVersion: (version, body) => {
         this.#backend.add(version, [body]);
         this.#addToIndexAndLog(version);
       },
       afterFrame: async () => {
         this.#backend.commit(undefined);
-        if (this.#backend.backlogBytes > restoreBacklogBytesMax) await this.#backend.settled();
+        if (this.#backend.backlogBytes > restoreBacklogBytesMax) await this.#backend.flush();
         else await this.#readers.nextTurn();
       },
     }).catch((error: unknown) => {
@@ -321,7 +321,7 @@ export class MvccStore {
     this.#sweeper.resetAfterRestore(restoredState.compactRevision);
     this.#appliedIndex = restoredState.appliedIndex;
     this.#backend.commit(this.#currentState());
-    await this.#backend.settled();
+    await this.#backend.flush();
     this.#isRestoring = false;
     this.watchHub.resumeAfterRestore();
   }

@@ -29,14 +29,14 @@ export function readRange(
   // One key beyond the limit is enough to set `more`.
   const readMax = inKeyOrder ? limit + 1 : Number.POSITIVE_INFINITY;
   const matches: Version[] = [];
-  let visited = 0;
+  let visitedCount = 0;
   index.visit(range, revision, (version) => {
-    visited += 1;
+    visitedCount += 1;
     if (matchesFilter === undefined || matchesFilter(version)) matches.push(version);
     return matches.length < readMax;
   });
-  const count = matches.length < readMax ? visited : index.count(range, revision);
-  const sortedMatches = inKeyOrder ? matches : sorted(matches, request, toKv);
+  const count = matches.length < readMax ? visitedCount : index.count(range, revision);
+  const sortedMatches = inKeyOrder ? matches : sortVersions(matches, request, toKv);
   const kvs: KeyValue[] = [];
   for (const version of sortedMatches) {
     if (kvs.length >= limit) break;
@@ -75,7 +75,7 @@ function createRevisionFilter(request: RangeRequest): ((version: Version) => boo
  * Sorts by the request's `sortTarget`; ties stay in key order. As in etcd, the default order is ascending.
  * For the target `key`, this is only called for descending order.
  */
-function sorted(
+function sortVersions(
   matches: readonly Version[],
   request: RangeRequest,
   toKv: (version: Version) => KeyValue,

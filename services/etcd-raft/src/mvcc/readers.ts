@@ -27,7 +27,7 @@ export class ReaderTracker {
   /** Aborts all work on the current state. */
   abortAll(): void {
     this.#generation += 1;
-    this.#wake();
+    this.#wakeWaiters();
   }
 
   /**
@@ -41,7 +41,7 @@ export class ReaderTracker {
       if (!isHeld) return;
       isHeld = false;
       this.#readerCount -= 1;
-      if (this.#readerCount === 0) this.#wake();
+      if (this.#readerCount === 0) this.#wakeWaiters();
     };
   }
 
@@ -102,7 +102,7 @@ export class ReaderTracker {
       this.#timers.setImmediate(resolve);
     });
 
-  #wake(): void {
+  #wakeWaiters(): void {
     const waiters = this.#waiters;
     this.#waiters = [];
     for (const resolve of waiters) resolve();

@@ -24,8 +24,8 @@ const compressibleBytesMax = 64 * slabBytesMax;
  */
 export class Slab {
   readonly size: number;
-  used = 0;
-  /** The part of `used` that versions still refer to. */
+  usedBytes = 0;
+  /** The part of `usedBytes` that versions still refer to. */
   liveBytes = 0;
   #content: Uint8Array | PackedBytes;
   #mayCompress: boolean;
@@ -33,7 +33,7 @@ export class Slab {
    * The decompressed copy. It is held while the slab is read, so that it is not garbage collected and
    * decompressed again and again.
    */
-  #unpacked: Uint8Array | undefined;
+  #decompressed: Uint8Array | undefined;
   #wasRead = false;
 
   constructor(size: number) {
@@ -45,8 +45,8 @@ export class Slab {
   get bytes(): Uint8Array {
     this.#wasRead = true;
     if (!(this.#content instanceof PackedBytes)) return this.#content;
-    this.#unpacked ??= this.#content.unpack();
-    return this.#unpacked;
+    this.#decompressed ??= this.#content.unpack();
+    return this.#decompressed;
   }
 
   /**
@@ -55,7 +55,7 @@ export class Slab {
   releaseIfCold(): boolean {
     const isCold = !this.#wasRead;
     this.#wasRead = false;
-    if (isCold) this.#unpacked = undefined;
+    if (isCold) this.#decompressed = undefined;
     return isCold;
   }
 
@@ -66,7 +66,7 @@ export class Slab {
   compress(): boolean {
     if (!this.#mayCompress) return false;
     this.#mayCompress = false;
-    const packed = new PackedBytes(this.bytes.subarray(0, this.used));
+    const packed = new PackedBytes(this.bytes.subarray(0, this.usedBytes));
     if (2 * packed.packedLength <= this.size) this.#content = packed;
     return true;
   }
@@ -101,15 +101,15 @@ export class Arena {
   /** Copies the parts into a slab and stores their position in `location`. */
   place(location: BodyLocation, parts: readonly Uint8Array[]): void {
     const { bodyLength } = location;
-    const slab = this.#slabWithRoom(bodyLength);
+    const slab = this.#findOrAllocateSlab(bodyLength);
     location.slab = slab;
-    location.offset = slab.used;
-    let offset = slab.used;
+    location.offset = slab.usedBytes;
+    let offset = slab.usedBytes;
     for (const part of parts) {
       slab.bytes.set(part, offset);
       offset += part.byteLength;
     }
-    slab.used = offset;
+    slab.usedBytes = offset;
     slab.liveBytes += bodyLength;
     this.#liveBytes += bodyLength;
   }
@@ -152,9 +152,9 @@ export class Arena {
     this.#liveBytes = 0;
   }
 
-  #slabWithRoom(bytes: number): Slab {
+  #findOrAllocateSlab(bytes: number): Slab {
     const currentSlab = this.#currentSlab;
-    if (currentSlab !== undefined && currentSlab.used + bytes <= currentSlab.size) return currentSlab;
+    if (currentSlab !== undefined && currentSlab.usedBytes + bytes <= currentSlab.size) return currentSlab;
     if (bytes > sharedBodyBytesMax) return this.#allocateSlab(bytes);
     const nextSize = Math.max(slabBytesMin, 2 * (currentSlab?.size ?? 0), 2 * bytes);
     this.#currentSlab = this.#allocateSlab(Math.min(slabBytesMax, nextSize));

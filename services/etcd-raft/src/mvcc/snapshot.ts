@@ -62,28 +62,28 @@ export function* writeSnapshot(
     buildFrame(frameKinds.state, encodeDoubles(revision, compactRevision, appliedIndex)),
   ]);
   for (const [key, value] of meta) yield buildFrame(frameKinds.meta, encodeMeta(key, value));
-  let versions = 0;
+  let versionCount = 0;
   let framed = Buffer.alloc(0);
-  let used = frameHeaderBytes;
+  let usedBytes = frameHeaderBytes;
   for (const segment of segments)
     for (const version of segment) {
       if (version.isCompactedAt(compactRevision)) continue;
       const bytes = recordBytes(version);
-      if (used + 4 + bytes > framed.byteLength) {
-        if (used > frameHeaderBytes) yield sealFrame(frameKinds.versions, framed.subarray(0, used));
+      if (usedBytes + 4 + bytes > framed.byteLength) {
+        if (usedBytes > frameHeaderBytes) yield sealFrame(frameKinds.versions, framed.subarray(0, usedBytes));
         const size = frameHeaderBytes + Math.max(chunkBytes, 4 + bytes);
         if (!reusesMemory || size !== framed.byteLength) framed = Buffer.allocUnsafeSlow(size);
-        used = frameHeaderBytes;
+        usedBytes = frameHeaderBytes;
       }
-      framed.writeUInt32BE(bytes, used);
-      writeRecord(framed, used + 4, version, readBody(version));
-      used += 4 + bytes;
-      versions += 1;
+      framed.writeUInt32BE(bytes, usedBytes);
+      writeRecord(framed, usedBytes + 4, version, readBody(version));
+      usedBytes += 4 + bytes;
+      versionCount += 1;
     }
-  if (used > frameHeaderBytes) yield sealFrame(frameKinds.versions, framed.subarray(0, used));
+  if (usedBytes > frameHeaderBytes) yield sealFrame(frameKinds.versions, framed.subarray(0, usedBytes));
   const crcBytes = Buffer.alloc(4);
   crcBytes.writeUInt32BE(crc);
-  yield buildFrame(frameKinds.end, Buffer.concat([encodeDoubles(meta.length, versions), crcBytes]));
+  yield buildFrame(frameKinds.end, Buffer.concat([encodeDoubles(meta.length, versionCount), crcBytes]));
 }
 
 function encodeDoubles(...values: readonly number[]): Buffer {
@@ -102,7 +102,7 @@ function encodeMeta(key: string, value: Uint8Array): Buffer {
 export interface SnapshotTarget {
   addMeta(key: string, value: Uint8Array): void;
   /** `body` is a view of the reader's buffer, so the target must copy it. */
-  version(version: Version, body: Uint8Array): void;
+  addVersion(version: Version, body: Uint8Array): void;
   /** Called after each frame, which has about 256 KiB. */
   afterFrame(): Promise<void>;
 }
@@ -138,7 +138,7 @@ class SnapshotReader {
   #hasReadEnd = false;
   #crc = 0;
   #metaCount = 0;
-  #versions = 0;
+  #versionCount = 0;
   #lastRevision = { main: 0, sub: 0 };
 
   constructor(target: SnapshotTarget) {
@@ -213,14 +213,14 @@ class SnapshotReader {
       if (main < this.#lastRevision.main || (main === this.#lastRevision.main && sub <= this.#lastRevision.sub))
         throw new SnapshotError(`version ${main}.${sub} is out of order`);
       this.#lastRevision = { main, sub };
-      this.#target.version(version, record.subarray(record.byteLength - version.bodyLength));
-      this.#versions += 1;
+      this.#target.addVersion(version, record.subarray(record.byteLength - version.bodyLength));
+      this.#versionCount += 1;
       offset = recordEnd;
     }
   }
 
   #readEnd(payload: Buffer): void {
-    if (payload.readDoubleBE(0) !== this.#metaCount || payload.readDoubleBE(8) !== this.#versions)
+    if (payload.readDoubleBE(0) !== this.#metaCount || payload.readDoubleBE(8) !== this.#versionCount)
       throw new SnapshotError('the snapshot lacks frames');
     if (payload.readUInt32BE(16) !== this.#crc)
       throw new SnapshotError('the snapshot contains foreign frames');

@@ -52,20 +52,20 @@ export class Sweeper {
   async #sweep(): Promise<void> {
     const { backend, index, log, readers } = this.#dependencies;
     const { generation } = readers;
-    const through = this.#targetRevision;
+    const compactRevision = this.#targetRevision;
     await readers.nextTurn();
-    const steps = log.compact(through, (version) => version.isCompactedAt(through));
+    const steps = log.compact(compactRevision, (version) => version.isCompactedAt(compactRevision));
     for (;;) {
       await readers.waitForNoReaders(generation);
       if (generation !== readers.generation) return;
       const step = steps.next();
       if (step.done === true) break;
       if (step.value.length > 0) backend.remove(step.value);
-      for (const name of new Set(step.value.map((version) => version.name))) index.compact(name, through);
+      for (const name of new Set(step.value.map((version) => version.name))) index.compact(name, compactRevision);
       await readers.nextTurn();
     }
     await this.drainSparseSlabs();
-    this.#freedRevision = through;
+    this.#freedRevision = compactRevision;
   }
 
   /**
@@ -74,7 +74,7 @@ export class Sweeper {
   async drainSparseSlabs(): Promise<void> {
     const { backend, log, readers } = this.#dependencies;
     const { generation } = readers;
-    if (!backend.sparse) return;
+    if (!backend.hasSparseSlabs) return;
     for (const segment of log.segments()) {
       if (generation !== readers.generation) return;
       for (const version of segment) backend.moveBody(version);

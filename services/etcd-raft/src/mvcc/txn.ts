@@ -28,7 +28,7 @@ const sortOrders = ['none', 'ascend', 'descend'];
  * otherwise an error with etcd's text (rpctypes/error.go).
  */
 export function validateTxn(request: TxnRequest): StoreError | undefined {
-  return validateLevel(request, txnLimits.operationsMax) ?? validateIntervals(request);
+  return validateLevel(request, txnLimits.operationsMax) ?? checkDuplicateKeys(request);
 }
 
 export function validateRange(request: RangeRequest): StoreError | undefined {
@@ -83,7 +83,7 @@ interface Changes {
   readonly deletes: KeyRange[];
 }
 
-function validateIntervals(request: TxnRequest): StoreError | undefined {
+function checkDuplicateKeys(request: TxnRequest): StoreError | undefined {
   for (const branch of [request.success, request.failure])
     if (branch.length > 1 || branch[0]?.type === 'txn') {
       const changes = collectChanges(branch);

@@ -25,7 +25,7 @@ export class VersionLog {
 
   /** Visits versions from main revision `fromRevision` on, until `visitor` returns false. */
   visit(fromRevision: number, visitor: (version: Version) => boolean): void {
-    for (let chunkIndex = this.#seek(fromRevision); chunkIndex < this.#chunks.length; chunkIndex += 1) {
+    for (let chunkIndex = this.#findChunk(fromRevision); chunkIndex < this.#chunks.length; chunkIndex += 1) {
       const versions = this.#chunks[chunkIndex] ?? [];
       let index = (versions[0]?.main ?? 0) >= fromRevision ? 0 : lowerBound(versions, fromRevision);
       for (; index < versions.length; index += 1) {
@@ -45,17 +45,17 @@ export class VersionLog {
   }
 
   /**
-   * Removes the versions that `shouldDrop` selects, up to main revision `through`. Each step processes one chunk
+   * Removes the versions that `shouldDrop` selects, up to main revision `throughRevision`. Each step processes one chunk
    * and returns the removed versions. Other methods may be called between steps.
    */
   *compact(
-    through: number,
+    throughRevision: number,
     shouldDrop: (version: Version) => boolean,
   ): Generator<readonly Version[], void, undefined> {
     try {
       for (let index = 0; index < this.#chunks.length; index += 1) {
         const chunk = this.#chunks[index] ?? [];
-        if ((chunk[0]?.main ?? 0) > through) break;
+        if ((chunk[0]?.main ?? 0) > throughRevision) break;
         const retainedVersions: Version[] = [];
         const droppedVersions: Version[] = [];
         for (const version of chunk) (shouldDrop(version) ? droppedVersions : retainedVersions).push(version);
@@ -93,7 +93,7 @@ export class VersionLog {
    * Finds the chunk that holds the first version at or after revision `fromRevision`. During a compaction, chunks may
    * be empty.
    */
-  #seek(fromRevision: number): number {
+  #findChunk(fromRevision: number): number {
     let low = 0;
     let high = this.#chunks.length;
     while (low < high) {

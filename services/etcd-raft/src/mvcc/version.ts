@@ -63,7 +63,7 @@ export class Version implements VersionFields {
     return this.name.length + this.valueLength + this.traceLength;
   }
 
-  supersededBy(revision: number): boolean {
+  isSupersededAt(revision: number): boolean {
     return this.supersededAt !== 0 && this.supersededAt <= revision;
   }
 
@@ -75,7 +75,7 @@ export class Version implements VersionFields {
    */
   isCompactedAt(revision: number): boolean {
     if (this.main > revision) return false;
-    return this.supersededBy(revision) || (this.version === 0 && this.main < revision);
+    return this.isSupersededAt(revision) || (this.version === 0 && this.main < revision);
   }
 }
 

@@ -139,7 +139,7 @@ export class WatchHub {
     const recipients = groups.map((group) => ({ group, members: [...group.members] }));
     this.#publishedRevision = revision;
     for (const { group, members } of recipients) this.#deliverToGroup(group, members);
-    if (this.#futureRevisionMin <= revision) this.#wakeFuture();
+    if (this.#futureRevisionMin <= revision) this.#wakeFutureWatchers();
   }
 
   /**
@@ -183,10 +183,10 @@ export class WatchHub {
 
   /** Collects the new versions, and returns the groups that receive any. */
   #collectVersions(): readonly Group[] {
-    const touched: Group[] = [];
+    const affectedGroups: Group[] = [];
     const createCollector = (version: Version) => (group: Group) => {
       if (!acceptsEventType(group, version)) return;
-      if (group.pendingVersions.length === 0) touched.push(group);
+      if (group.pendingVersions.length === 0) affectedGroups.push(group);
       group.pendingVersions.push(version);
     };
     this.#source.visit(this.#publishedRevision + 1, (version) => {
@@ -195,7 +195,7 @@ export class WatchHub {
       this.#groupsByRange.visit(version.name, take);
       return true;
     });
-    return touched;
+    return affectedGroups;
   }
 
   #deliverToGroup(group: Group, members: readonly Watcher[]): void {
@@ -263,7 +263,7 @@ export class WatchHub {
     );
   }
 
-  #wakeFuture(): void {
+  #wakeFutureWatchers(): void {
     this.#futureRevisionMin = Number.POSITIVE_INFINITY;
     for (const watcher of [...this.#futureWatchers]) {
       this.#futureWatchers.delete(watcher);
@@ -283,14 +283,14 @@ export class WatchHub {
    */
   async #readHistoryLoop(): Promise<void> {
     await this.#nextTurn();
-    let visited = 0;
+    let visitedCount = 0;
     while (!this.#isPaused) {
       const [watcher] = this.#readingWatchers;
       if (watcher === undefined) break;
       this.#readingWatchers.delete(watcher);
-      visited += this.#readBatch(watcher);
-      if (visited < versionsPerTurn) continue;
-      visited = 0;
+      visitedCount += this.#readBatch(watcher);
+      if (visitedCount < versionsPerTurn) continue;
+      visitedCount = 0;
       await this.#nextTurn();
     }
     this.#isReading = false;
@@ -305,40 +305,40 @@ export class WatchHub {
       this.#cancel(watcher, { compactRevision: Math.max(1, compactRevision), message });
       return 1;
     }
-    const { versions, through, visited } = this.#readHistory(watcher);
+    const { versions, through, visitedCount } = this.#readHistory(watcher);
     for (const { response, start } of this.#buildResponses(watcher.filter, versions, through)) {
       watcher.isIdle = false;
       if (!watcher.sink.deliver(response)) {
         if (watcher.state === 'reading') this.#waitUntilWritable(watcher, start);
-        return visited;
+        return visitedCount;
       }
-      if (watcher.state !== 'reading') return visited;
+      if (watcher.state !== 'reading') return visitedCount;
     }
     watcher.position = { main: through + 1, sub: 0 };
     this.#resume(watcher);
-    return visited;
+    return visitedCount;
   }
 
   /** Returns the watch's versions from its position on, in whole revisions up to `through`. */
   #readHistory(watcher: Watcher): {
     readonly versions: readonly Version[];
     readonly through: number;
-    readonly visited: number;
+    readonly visitedCount: number;
   } {
     const { filter, position } = watcher;
     const versions: Version[] = [];
     let through = this.#publishedRevision;
-    let visited = 1;
+    let visitedCount = 1;
     let bytes = 0;
     let main = position.main;
     const visit = (version: Version): boolean => {
       if (version.main > this.#publishedRevision) return false;
-      if (version.main > main && (visited >= versionsPerTurn || bytes >= responseBytesMax)) {
+      if (version.main > main && (visitedCount >= versionsPerTurn || bytes >= responseBytesMax)) {
         through = version.main - 1;
         return false;
       }
       main = version.main;
-      visited += 1;
+      visitedCount += 1;
       if (main === position.main && version.sub < position.sub) return true;
       if (!coversKey(filter, version.name) || !acceptsEventType(filter, version)) return true;
       versions.push(version);
@@ -349,7 +349,7 @@ export class WatchHub {
     else
       for (const version of this.#source.versionsOf(filter.low))
         if (version.main >= position.main && !visit(version)) break;
-    return { versions, through, visited };
+    return { versions, through, visitedCount };
   }
 
   #getOrCreateGroup({ groupKey, filter }: Watcher): Group {

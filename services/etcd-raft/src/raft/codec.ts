@@ -4,7 +4,7 @@ import { ByteReader, BytesError, ByteWriter } from '@kubelab/store';
 import { decodeEntries, toEncodedRuns } from './entries.js';
 import type { RaftMessage } from './types.js';
 
-const types = [
+const messageTypes = [
   'preVote',
   'preVoteReply',
   'requestVote',
@@ -34,7 +34,7 @@ const noBytes: Uint8Array = new Uint8Array(0);
 export function encodeMessage(message: RaftMessage): EncodedMessage {
   const writer = new ByteWriter(96);
   let entries: Uint8Array = noBytes;
-  writer.u8(types.indexOf(message.type)).uint(message.term).text(message.from).text(message.to);
+  writer.u8(messageTypes.indexOf(message.type)).uint(message.term).text(message.from).text(message.to);
   switch (message.type) {
     case 'preVote':
       writer.uint(message.lastIndex).uint(message.lastTerm);
@@ -89,7 +89,7 @@ function concatBuffers(buffers: readonly Uint8Array[]): Uint8Array {
 /** Throws BytesError for input that encodeMessage does not write. */
 export function decodeMessage(encoded: EncodedMessage): RaftMessage {
   const reader = new ByteReader(encoded.fields);
-  const type = types[reader.u8()];
+  const type = messageTypes[reader.u8()];
   if (type === undefined) throw new BytesError('no such raft message');
   const term = reader.uint();
   const from = reader.text();
@@ -164,11 +164,11 @@ const traceNames: Readonly<Record<RaftMessage['type'], string>> = {
  */
 export function describeMessage(fields: Uint8Array): { kind: string; key: string } {
   const reader = new ByteReader(fields);
-  const type = types[reader.u8()];
+  const type = messageTypes[reader.u8()];
   if (type === undefined) throw new BytesError('no such raft message');
   const kind = traceNames[type];
   // The two bytes() calls after the term skip the sender and the recipient.
-  const term = `term ${reader.uint()}`;
+  const termLabel = `term ${reader.uint()}`;
   reader.bytes();
   reader.bytes();
   switch (type) {
@@ -179,17 +179,17 @@ export function describeMessage(fields: Uint8Array): { kind: string; key: string
       const entryCount = reader.uint();
       return {
         kind,
-        key: entryCount === 0 ? `${term} commit ${commit}` : `${term} idx ${prevIndex + 1}..${prevIndex + entryCount}`,
+        key: entryCount === 0 ? `${termLabel} commit ${commit}` : `${termLabel} idx ${prevIndex + 1}..${prevIndex + entryCount}`,
       };
     }
     case 'commit':
-      return { kind, key: `${term} commit ${reader.uint()}` };
+      return { kind, key: `${termLabel} commit ${reader.uint()}` };
     case 'appendReply':
-      return { kind, key: `${term} ${reader.u8() === 1 ? 'match' : 'rejected'} ${reader.uint()}` };
+      return { kind, key: `${termLabel} ${reader.u8() === 1 ? 'match' : 'rejected'} ${reader.uint()}` };
     case 'preVoteReply':
     case 'requestVoteReply':
-      return { kind, key: `${term} ${reader.u8() === 1 ? 'granted' : 'refused'}` };
+      return { kind, key: `${termLabel} ${reader.u8() === 1 ? 'granted' : 'refused'}` };
     default:
-      return { kind, key: term };
+      return { kind, key: termLabel };
   }
 }

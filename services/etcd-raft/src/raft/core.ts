@@ -33,17 +33,17 @@ export class Core {
 
   constructor(
     config: RaftConfig,
-    saved: { readonly hardState: HardState; readonly log: RaftLog; readonly configuration: Configuration },
+    savedState: { readonly hardState: HardState; readonly log: RaftLog; readonly configuration: Configuration },
   ) {
     this.config = config;
-    this.log = saved.log;
-    this.term = saved.hardState.term;
+    this.log = savedState.log;
+    this.term = savedState.hardState.term;
     this.durableTerm = this.term;
-    this.votedFor = saved.hardState.votedFor;
+    this.votedFor = savedState.hardState.votedFor;
     this.electionTicks = config.electionTicks;
     this.heartbeatTicks = config.heartbeatTicks;
-    this.#configuration = saved.configuration;
-    this.#quorum = new Quorum(saved.configuration);
+    this.#configuration = savedState.configuration;
+    this.#quorum = new Quorum(savedState.configuration);
   }
 
   get id(): MemberId {

@@ -11,7 +11,7 @@ export class ElectionTimer {
   readonly #core: Core;
   /** Ticks since the member last heard from a leader, voted or changed its role. */
   elapsedTicks = 0;
-  #timeout = 0;
+  #timeoutTicks = 0;
   /**
    * True if there is probably no leader: this member has heard from none since its start, the leader's
    * process exited, or the election timeout passed. The member then requests pre-votes at short intervals.
@@ -37,7 +37,7 @@ export class ElectionTimer {
 
   /** Ticks until the member starts an election; 0 or less if it is due. */
   get remainingTicks(): number {
-    return this.#timeout - this.elapsedTicks;
+    return this.#timeoutTicks - this.elapsedTicks;
   }
 
   /** Restarts the timer after a change of role, and perhaps of term. */
@@ -74,7 +74,7 @@ export class ElectionTimer {
    * the next tick.
    */
   staggerElection(rank: number): void {
-    this.#timeout = this.elapsedTicks + 1 + rank * staggerTicks;
+    this.#timeoutTicks = this.elapsedTicks + 1 + rank * staggerTicks;
   }
 
   /**
@@ -83,15 +83,15 @@ export class ElectionTimer {
    */
   randomizeTimeout(): void {
     const { electionTicks, config } = this.#core;
-    const [ticksMin, width] = !this.#isLeaderless
+    const [ticksMin, jitterTicks] = !this.#isLeaderless
       ? [electionTicks, electionTicks]
       : this.#isVoting
         ? [electionTicks / 3, electionTicks / 3]
         : [1, electionTicks / 4];
-    this.#timeout = Math.floor(ticksMin + config.random() * width);
+    this.#timeoutTicks = Math.floor(ticksMin + config.random() * jitterTicks);
   }
 
   toJSON(): unknown {
-    return [this.elapsedTicks, this.#timeout, this.#isLeaderless, this.#isVoting];
+    return [this.elapsedTicks, this.#timeoutTicks, this.#isLeaderless, this.#isVoting];
   }
 }

@@ -44,7 +44,7 @@ export class Follower {
     if (index > log.commit && !this.#readyTracker.isRestoring) log.commit = index;
   }
 
-  termChanged(): void {
+  onTermChanged(): void {
     this.#acknowledgedRound = 0;
   }
 

@@ -20,9 +20,9 @@ export class ReadyTracker {
    */
   #mustPersistCommit = false;
 
-  constructor(log: RaftLog, saved: HardState) {
+  constructor(log: RaftLog, savedState: HardState) {
     this.#log = log;
-    this.#hardState = saved;
+    this.#hardState = savedState;
     this.#writingIndex = log.lastIndex;
     this.#applyingIndex = log.applied;
   }
@@ -63,8 +63,8 @@ export class ReadyTracker {
   }
 
   isEmpty(hardState: HardState, isDiskIdle: boolean): boolean {
-    const toPersist = this.#writingIndex < this.#log.lastIndex || this.#hasChanged(hardState);
-    return !(isDiskIdle && toPersist) && this.#maxAppliableIndex() <= this.#applyingIndex;
+    const mustPersist = this.#writingIndex < this.#log.lastIndex || this.#hasChanged(hardState);
+    return !(isDiskIdle && mustPersist) && this.#maxAppliableIndex() <= this.#applyingIndex;
   }
 
   takeToPersist(hardState: HardState): Pick<Ready, 'hardState' | 'entries'> {

@@ -53,7 +53,7 @@ export class Leader {
 
   constructor(core: Core) {
     this.#core = core;
-    for (const member of this.#peers()) this.#track(member, false);
+    for (const member of this.#peers()) this.#trackFollower(member, false);
   }
 
   /** Appends a no-op. Committing it also commits the entries of earlier terms (5.4.2). */
@@ -193,7 +193,7 @@ export class Leader {
     const members = new Set(this.#peers());
     for (const member of this.#progress.keys()) if (!members.has(member)) this.#progress.delete(member);
     // A new member counts as active, because it has had no time to respond yet.
-    for (const member of members) if (!this.#progress.has(member)) this.#track(member, true);
+    for (const member of members) if (!this.#progress.has(member)) this.#trackFollower(member, true);
     if (this.#transferee !== undefined && !isVoter(this.#core.configuration, this.#transferee))
       this.#transferee = undefined;
     this.broadcastAppend();
@@ -265,7 +265,7 @@ export class Leader {
     if (prevTerm === undefined) {
       if (!progress.recentActive) return false; // An unresponsive follower would not receive a snapshot either.
       progress.becomeSnapshot();
-      outbox.wantSnapshot(to);
+      outbox.requestSnapshotFor(to);
       return false;
     }
     const entries = log.slice(progress.next, {
@@ -365,7 +365,7 @@ export class Leader {
     this.releaseReads();
   }
 
-  snapshotSent(to: MemberId, index: number | undefined): void {
+  onSnapshotSent(to: MemberId, index: number | undefined): void {
     const progress = this.#progress.get(to);
     if (progress?.state !== 'snapshot') return;
     progress.becomeProbe(Math.max(progress.match, index ?? 0) + 1);
@@ -446,7 +446,7 @@ export class Leader {
     return membersOf(configuration).filter((member) => member !== id);
   }
 
-  #track(member: MemberId, recentActive: boolean): void {
+  #trackFollower(member: MemberId, recentActive: boolean): void {
     this.#progress.set(member, new Progress(this.#core.log.lastIndex + 1, recentActive));
   }
 

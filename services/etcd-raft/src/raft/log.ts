@@ -91,8 +91,8 @@ export class RaftLog {
     return this.#entries.slice(start, end).map(unpackEntry);
   }
 
-  entriesBetween(fromIndex: number, to: number): Entry[] {
-    return this.#entries.slice(fromIndex - this.firstIndex, to - this.firstIndex + 1).map(unpackEntry);
+  entriesBetween(fromIndex: number, toIndex: number): Entry[] {
+    return this.#entries.slice(fromIndex - this.firstIndex, toIndex - this.firstIndex + 1).map(unpackEntry);
   }
 
   /** The entries up to this index are compressed or compacted. */

@@ -40,12 +40,12 @@ export class Outbox {
   }
 
   /**
-   * Queues a message. `termDurable` is true if the sender's current term is on disk. A heartbeat reply
+   * Queues a message. `isTermDurable` is true if the sender's current term is on disk. A heartbeat reply
    * confirms only the term, so it need not wait for entries that are being written. That keeps reads fast.
    */
-  send(message: RaftMessage, termDurable: boolean): void {
+  send(message: RaftMessage, isTermDurable: boolean): void {
     const mustPersistFirst =
-      typesAfterPersist.has(message.type) || (message.type === 'heartbeatReply' && !termDurable);
+      typesAfterPersist.has(message.type) || (message.type === 'heartbeatReply' && !isTermDurable);
     (mustPersistFirst ? this.#messagesAfterPersist : this.#messages).push(message);
   }
 
@@ -57,7 +57,7 @@ export class Outbox {
     this.#readStates.push(state);
   }
 
-  wantSnapshot(to: MemberId): void {
+  requestSnapshotFor(to: MemberId): void {
     this.#snapshotsWanted.push(to);
   }
 

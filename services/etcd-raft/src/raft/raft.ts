@@ -24,7 +24,7 @@ export class Raft {
   readonly #core: Core;
   #leaderState: Leader | undefined;
   readonly #followerState: Follower;
-  readonly #timer: ElectionTimer;
+  readonly #electionTimer: ElectionTimer;
   #votes = new Map<MemberId, boolean>();
   readonly #readyTracker: ReadyTracker;
   /** The disk does not respond, so this member must not lead. */
@@ -37,13 +37,13 @@ export class Raft {
 
   constructor(
     config: RaftConfig,
-    saved: { readonly hardState: HardState; readonly log: RaftLog; readonly configuration: Configuration },
+    savedState: { readonly hardState: HardState; readonly log: RaftLog; readonly configuration: Configuration },
   ) {
-    this.#core = new Core(config, saved);
-    this.#timer = new ElectionTimer(this.#core);
-    this.#readyTracker = new ReadyTracker(this.log, saved.hardState);
+    this.#core = new Core(config, savedState);
+    this.#electionTimer = new ElectionTimer(this.#core);
+    this.#readyTracker = new ReadyTracker(this.log, savedState.hardState);
     this.#followerState = new Follower(this.#core, this.#readyTracker);
-    this.#mayHaveHeardLeader = config.leaseMs > 0 && saved.hardState.term > 0;
+    this.#mayHaveHeardLeader = config.leaseMs > 0 && savedState.hardState.term > 0;
     this.#becomeFollower(this.term, undefined);
   }
 
@@ -101,14 +101,14 @@ export class Raft {
   get ticksUntilDue(): number {
     const { electionTicks } = this.#core;
     if (this.#leaderState !== undefined)
-      return Math.max(1, Math.min(electionTicks - this.#timer.elapsedTicks, this.#leaderState.ticksUntilDue));
-    const { remainingTicks } = this.#timer;
+      return Math.max(1, Math.min(electionTicks - this.#electionTimer.elapsedTicks, this.#leaderState.ticksUntilDue));
+    const { remainingTicks } = this.#electionTimer;
     return remainingTicks > 0 ? remainingTicks : this.#mayCampaign() ? 1 : electionTicks;
   }
 
   /** Ticks since the member last heard from a leader, voted or changed its role. */
   get electionElapsed(): number {
-    return this.#timer.elapsedTicks;
+    return this.#electionTimer.elapsedTicks;
   }
 
   /**
@@ -126,7 +126,7 @@ export class Raft {
       outbox,
       log,
       this.#leaderState,
-      this.#timer,
+      this.#electionTimer,
       [...this.#votes].sort(),
       this.#readyTracker,
       this.#isDiskStalled,
@@ -138,16 +138,16 @@ export class Raft {
   /* ------------------------------------------------------------ inputs */
 
   tick(): void {
-    this.#timer.elapsedTicks += 1;
-    if (this.#timer.elapsedTicks >= this.#core.electionTicks) this.#mayHaveHeardLeader = false;
+    this.#electionTimer.elapsedTicks += 1;
+    if (this.#electionTimer.elapsedTicks >= this.#core.electionTicks) this.#mayHaveHeardLeader = false;
     if (this.#leaderState === undefined) {
-      if (this.#timer.remainingTicks > 0 || !this.#mayCampaign()) return;
-      this.#timer.onLeaderUnresponsive();
+      if (this.#electionTimer.remainingTicks > 0 || !this.#mayCampaign()) return;
+      this.#electionTimer.onLeaderUnresponsive();
       this.#campaign('preVote');
       return;
     }
-    if (this.#timer.elapsedTicks >= this.#core.electionTicks) {
-      this.#timer.elapsedTicks = 0;
+    if (this.#electionTimer.elapsedTicks >= this.#core.electionTicks) {
+      this.#electionTimer.elapsedTicks = 0;
       if (!this.#leaderState.heardFromQuorum()) {
         this.#becomeFollower(this.term, undefined);
         return;
@@ -245,8 +245,8 @@ export class Raft {
   }
 
   /** A snapshot has reached a follower, and `index` is its last index; undefined if the transfer failed. */
-  snapshotSent(to: MemberId, index: number | undefined): void {
-    this.#leaderState?.snapshotSent(to, index);
+  onSnapshotSent(to: MemberId, index: number | undefined): void {
+    this.#leaderState?.onSnapshotSent(to, index);
   }
 
   /**
@@ -273,13 +273,13 @@ export class Raft {
    * majority that still hears from the leader refuses. It is not used with leader leases, which rely on the
    * full timeout.
    */
-  unreachable(member: MemberId): void {
+  reportUnreachable(member: MemberId): void {
     const { config, leader, configuration } = this.#core;
     if (config.leaseMs > 0 || leader !== member || this.role !== 'follower') return;
     const rank = votersExcept(configuration, member).indexOf(this.id);
-    this.#timer.onLeaderExit();
+    this.#electionTimer.onLeaderExit();
     this.#becomeFollower(this.term, undefined);
-    if (rank >= 0) this.#timer.staggerElection(rank);
+    if (rank >= 0) this.#electionTimer.staggerElection(rank);
   }
 
   /**
@@ -293,7 +293,7 @@ export class Raft {
   setTicks({ electionTicks, heartbeatTicks }: Pick<RaftConfig, 'electionTicks' | 'heartbeatTicks'>): void {
     this.#core.electionTicks = electionTicks;
     this.#core.heartbeatTicks = heartbeatTicks;
-    this.#timer.randomizeTimeout();
+    this.#electionTimer.randomizeTimeout();
   }
 
   /**
@@ -322,7 +322,7 @@ export class Raft {
         // still hear from (dissertation, 4.2.3), unless that leader requested the election (3.10).
         const isTransfer = message.type === 'requestVote' && message.transfer;
         const hasHeardLeader = this.leader !== undefined || this.#mayHaveHeardLeader;
-        if (hasHeardLeader && !isTransfer && this.#timer.elapsedTicks < this.#core.electionTicks) return false;
+        if (hasHeardLeader && !isTransfer && this.#electionTimer.elapsedTicks < this.#core.electionTicks) return false;
         if (message.type === 'requestVote') this.#becomeFollower(message.term, undefined);
         else replyToPreVote(this.#core, message);
         return message.type === 'requestVote';
@@ -353,7 +353,7 @@ export class Raft {
         this.#core.send(message.from, { type: 'preVoteReply', granted: false });
         break;
       case 'requestVote':
-        if (replyToVote(this.#core, message)) this.#timer.elapsedTicks = 0;
+        if (replyToVote(this.#core, message)) this.#electionTimer.elapsedTicks = 0;
         break;
       case 'preVoteReply':
         if (this.role === 'preCandidate') this.#countVote(message.from, message.granted);
@@ -397,7 +397,7 @@ export class Raft {
     assertRaft(this.role !== 'leader', `two leaders of term ${this.term}: ${this.id} and ${leader}`);
     if (this.role !== 'follower') this.#becomeFollower(this.term, leader);
     this.#core.leader = leader;
-    this.#timer.onLeaderContact();
+    this.#electionTimer.onLeaderContact();
   }
 
   /* ------------------------------------------------------------ elections */
@@ -465,8 +465,8 @@ export class Raft {
   }
 
   #reset(role: Role, term: number): void {
-    this.#timer.restart(term !== this.term);
-    if (term !== this.term) this.#followerState.termChanged();
+    this.#electionTimer.restart(term !== this.term);
+    if (term !== this.term) this.#followerState.onTermChanged();
     this.#core.role = role;
     this.#core.term = term;
     this.#votes = new Map();

@@ -109,7 +109,7 @@ class SoloNode implements RaftNode {
   readonly #id: string;
   readonly #state: StoreState;
   #appliedIndex = 0;
-  #stopped = false;
+  #isStopped = false;
 
   constructor(id: string, state: StoreState) {
     this.#id = id;
@@ -129,7 +129,7 @@ class SoloNode implements RaftNode {
   }
 
   async enqueue(data: Uint8Array): Promise<unknown> {
-    if (this.#stopped) throw new RaftUnavailableError('stopped', 'this member stops');
+    if (this.#isStopped) throw new RaftUnavailableError('stopped', 'this member stops');
     this.#appliedIndex += 1;
     const result = this.#state.apply(this.#appliedIndex, data);
     this.#state.finishBatch(this.#appliedIndex);
@@ -137,7 +137,7 @@ class SoloNode implements RaftNode {
   }
 
   async readIndex(): Promise<void> {
-    if (this.#stopped) throw new RaftUnavailableError('stopped', 'this member stops');
+    if (this.#isStopped) throw new RaftUnavailableError('stopped', 'this member stops');
   }
 
   changeMembership(): Promise<never> {
@@ -173,7 +173,7 @@ class SoloNode implements RaftNode {
   }
 
   async stop(): Promise<void> {
-    this.#stopped = true;
+    this.#isStopped = true;
   }
 }
 
@@ -246,7 +246,7 @@ class SoloWatch implements StoreWatch {
   #queuedBytes = 0;
   #failure: StoreError | undefined;
   #isClosed = false;
-  #wake: (() => void) | undefined;
+  #wakeReader: (() => void) | undefined;
   #writableWaiters: (() => void)[] = [];
 
   constructor(server: EtcdServer, request: WatchRequest, signal: AbortSignal | undefined) {
@@ -255,7 +255,7 @@ class SoloWatch implements StoreWatch {
       return;
     }
     try {
-      this.#watch = server.watch(request, callerOf({ signal }), this.#sink());
+      this.#watch = server.watch(request, callerOf({ signal }), this.#createSink());
       // As with a remote store, a watch without a start revision first gets the current revision.
       if ((request.startRevision ?? 0) === 0) this.#push({ header: this.#watch.header, events: [] });
     } catch (error) {
@@ -274,7 +274,7 @@ class SoloWatch implements StoreWatch {
     this.#isClosed = true;
     this.#watch?.cancel();
     this.#queue = [];
-    this.#wake?.();
+    this.#wakeReader?.();
   }
 
   async *[Symbol.asyncIterator](): AsyncIterator<WatchResponse> {
@@ -287,7 +287,7 @@ class SoloWatch implements StoreWatch {
         } else if (this.#failure !== undefined) throw this.#failure;
         else
           await new Promise<void>((resolve) => {
-            this.#wake = resolve;
+            this.#wakeReader = resolve;
           });
       }
     } finally {
@@ -295,7 +295,7 @@ class SoloWatch implements StoreWatch {
     }
   }
 
-  #sink(): WatchSink {
+  #createSink(): WatchSink {
     return {
       deliver: ({ header, events, fragment }) => {
         if (this.#queuedBytes > watchBytesMax) return false;
@@ -312,7 +312,7 @@ class SoloWatch implements StoreWatch {
           compactRevision > 0
             ? storeError('compacted', { compactRevision })
             : new StoreError('unavailable', message, { retryable: true });
-        this.#wake?.();
+        this.#wakeReader?.();
       },
     };
   }
@@ -320,7 +320,7 @@ class SoloWatch implements StoreWatch {
   #push(response: WatchResponse): void {
     this.#queue.push(response);
     this.#queuedBytes += bytesOf(response);
-    this.#wake?.();
+    this.#wakeReader?.();
   }
 
   #onConsumed(response: WatchResponse): void {

@@ -28,7 +28,7 @@ import {
   urlOf,
 } from './bootstrap/new-cluster.js';
 import { openState, serverDefaults } from './bootstrap/open-state.js';
-import { UnknownMembers } from './bootstrap/unknown-members.js';
+import { UnknownMemberResolver } from './bootstrap/unknown-members.js';
 import { ClusterUnreachableError, fetchCluster, PeerClients, peerService } from './peers/peers.js';
 import { createRaftTransport, type Peer, type RaftReceiver, raftService } from './peers/raft-transport.js';
 import { raftDebugService } from './replication/raft-debug.js';
@@ -126,7 +126,7 @@ export async function startMember(
   const electsOnDisconnect = config.electOnDisconnect !== false && timingsOf(world).detectsProcessExit;
   const { node, receiver, raft, clock } = await startRaftNode(world, {
     onDiskFailure,
-    ...timing(config),
+    ...timingOptions(config),
     id: record.id,
     bootstrap: bootstrapOf(record),
     dataDirectory: config.dataDirectory,
@@ -162,7 +162,7 @@ export async function startMember(
   const debugRaft = raftDebugService({ node, raft, clock, nameOf: createNameResolver(record, state, peers) });
   /** Additional services for the member's listener. */
   const extraServices = [debugRaft, ...services];
-  return serve({ context, config, record, state, node, receiver, etcd, peers, leader, extraServices, failed });
+  return serveMember({ context, config, record, state, node, receiver, etcd, peers, leader, extraServices, failed });
 }
 
 interface StartedMember {
@@ -180,7 +180,7 @@ interface StartedMember {
 }
 
 /** Starts to serve requests. If that fails, the whole member stops. */
-async function serve(member: StartedMember): Promise<RunningComponent> {
+async function serveMember(member: StartedMember): Promise<RunningComponent> {
   const { context, config, record, state, node, etcd, peers } = member;
   const remoteLeaderName = () => {
     const leader = member.leader();
@@ -217,15 +217,15 @@ async function serve(member: StartedMember): Promise<RunningComponent> {
       await server.close(0);
       throw error;
     });
-    let stopped: Promise<void> | undefined;
+    let stopPromise: Promise<void> | undefined;
     return {
       address: server.address,
       failed: member.failed,
       role: () => node.status().role,
       ready: () => node.status().leader !== undefined,
       stop: () => {
-        stopped ??= Promise.all([gateway?.close(), server.close(stopGraceMs)]).then(stopMember);
-        return stopped;
+        stopPromise ??= Promise.all([gateway?.close(), server.close(stopGraceMs)]).then(stopMember);
+        return stopPromise;
       },
     };
   } catch (error) {
@@ -267,7 +267,7 @@ function connectToPeers(
     transport.setPeers(peersOf(members));
     peers.setPeers(peersOf(members));
   };
-  const unknownMembers = new UnknownMembers(context, tls, (members) => {
+  const unknownMembers = new UnknownMemberResolver(context, tls, (members) => {
     updatePeers([
       ...currentMembers(),
       ...members.filter(({ id }) => !currentMembers().some((member) => member.id === id)),
@@ -278,7 +278,7 @@ function connectToPeers(
   const transport = createRaftTransport(context, {
     id: record.id,
     tls,
-    unknown: (member) => unknownMembers.lookUp(member, peerAddresses()),
+    onUnknownMember: (member) => unknownMembers.lookUp(member, peerAddresses()),
   });
   updatePeers(currentMembers());
   state.onMembersChanged(() => updatePeers(currentMembers()));
@@ -350,17 +350,17 @@ async function joinCluster(
       `${error.message}. If the store has lost its quorum for good, use 'kubelab restore FILE'`,
     );
   });
-  const self = members.find((member) => member.peerUrls.includes(urlOf(localAddress)));
-  if (self === undefined)
+  const localMember = members.find((member) => member.peerUrls.includes(urlOf(localAddress)));
+  if (localMember === undefined)
     throw new Error(
       `the cluster has no member at ${urlOf(localAddress)}: add it there first (member add), then start it with --initial-cluster-state existing`,
     );
-  if (self.clientUrls.length > 0)
+  if (localMember.clientUrls.length > 0)
     throw new UnusableDataError(
       `${name} has lost its data: its log is empty, but it has run before. ${lostDataRemedy(name)}`,
     );
   const joined = members.map((member) => ({ id: member.id, name: member.name, peerUrls: member.peerUrls }));
-  return { name, id: self.id, clusterId, initialMembers: [], joined };
+  return { name, id: localMember.id, clusterId, initialMembers: [], joined };
 }
 
 /** Uses the first valid address of each member. */
@@ -378,7 +378,7 @@ function serverOptions(config: EtcdRaftConfig) {
   return {
     clientUrls: [urlOf(config.advertiseClient ?? clientAddress(config))],
     hasher: config.hasher ?? createPasswordHasher(),
-    electionTimeoutMs: timing(config).electionTimeoutMs,
+    electionTimeoutMs: timingOptions(config).electionTimeoutMs,
     quotaBackendBytes: config.quotaBackendBytes ?? 0,
     maxRequestBytes: config.maxRequestBytes ?? serverDefaults.maxRequestBytes,
     autoCompaction: config.autoCompaction ?? { mode: 'off' as const },
@@ -387,7 +387,7 @@ function serverOptions(config: EtcdRaftConfig) {
   };
 }
 
-function timing(config: EtcdRaftConfig): Pick<RaftNodeOptions, keyof typeof timingDefaults> {
+function timingOptions(config: EtcdRaftConfig): Pick<RaftNodeOptions, keyof typeof timingDefaults> {
   return {
     electionTimeoutMs: config.electionTimeoutMs ?? timingDefaults.electionTimeoutMs,
     heartbeatIntervalMs: config.heartbeatIntervalMs ?? timingDefaults.heartbeatIntervalMs,

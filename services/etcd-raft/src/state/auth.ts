@@ -105,7 +105,7 @@ export class AuthStore {
     this.#saveState();
   }
 
-  user(name: string): User | undefined {
+  getUser(name: string): User | undefined {
     return this.#users.get(name);
   }
 
@@ -115,7 +115,7 @@ export class AuthStore {
     return role === undefined || name !== rootName ? role : { name, permissions: [fullAccess] };
   }
 
-  users(): readonly string[] {
+  userNames(): readonly string[] {
     return [...this.#users.keys()].sort();
   }
 
@@ -303,7 +303,7 @@ export class AuthStore {
     const role = this.#roles.get(operation.role);
     if (role === undefined) return storeError('roleNotFound');
     const permission = copyPermission(operation.permission);
-    const otherPermissions = role.permissions.filter((grant) => !sameRange(grant, permission));
+    const otherPermissions = role.permissions.filter((grant) => !isSameRange(grant, permission));
     this.#bumpRevision();
     const permissions = [...otherPermissions, permission].sort(compareRanges);
     this.#saveRole({ ...role, permissions });
@@ -315,7 +315,7 @@ export class AuthStore {
   ): StoreError | undefined {
     const role = this.#roles.get(operation.role);
     if (role === undefined) return storeError('roleNotFound');
-    const permissions = role.permissions.filter((grant) => !sameRange(grant, operation));
+    const permissions = role.permissions.filter((grant) => !isSameRange(grant, operation));
     if (permissions.length === role.permissions.length) return storeError('permissionNotGranted');
     this.#bumpRevision();
     this.#saveRole({ ...role, permissions });
@@ -371,7 +371,7 @@ function invalidManagementError(): StoreError {
 
 const noKey = new Uint8Array(0);
 
-function sameRange(a: KeyRange, b: KeyRange): boolean {
+function isSameRange(a: KeyRange, b: KeyRange): boolean {
   return compareRanges(a, b) === 0;
 }
 

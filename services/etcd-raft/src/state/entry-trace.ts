@@ -3,7 +3,7 @@ import { isSampled, type Traceparent } from '@kubelab/telemetry';
 const traceFlag = 1;
 const flagsOffset = 1;
 const traceLengthOffset = 2;
-const traceAt = 3;
+const traceOffset = 3;
 const traceLength = 55;
 
 /**
@@ -11,12 +11,12 @@ const traceLength = 55;
  * header, because most entries are not traced.
  */
 export function sampledTraceOf(data: Uint8Array): Traceparent | undefined {
-  if (data.byteLength < traceAt + traceLength) return undefined;
+  if (data.byteLength < traceOffset + traceLength) return undefined;
   if (((data[flagsOffset] ?? 0) & traceFlag) === 0 || data[traceLengthOffset] !== traceLength) return undefined;
   // The sampled flag is the lowest bit of the last hex digit. Return early for '0' (0x30), the common case,
   // to avoid creating a string.
-  const lastDigit = data[traceAt + traceLength - 1] ?? 0;
+  const lastDigit = data[traceOffset + traceLength - 1] ?? 0;
   if (lastDigit === 0x30) return undefined;
-  const traceparent = Buffer.from(data.buffer, data.byteOffset + traceAt, traceLength).toString('latin1');
+  const traceparent = Buffer.from(data.buffer, data.byteOffset + traceOffset, traceLength).toString('latin1');
   return isSampled(traceparent) ? traceparent : undefined;
 }

@@ -12,22 +12,22 @@ interface Item<T> {
  */
 export class ExpiryQueue<T> {
   readonly #scheduledItems = new Map<T, Item<T>>();
-  readonly #taken = new Map<T, Item<T>>();
+  readonly #takenItems = new Map<T, Item<T>>();
   readonly #heap = new Heap<Item<T>>({ isBefore: (a, b) => a.atMs < b.atMs });
 
   set(id: T, atMs: number): void {
-    this.#taken.delete(id);
+    this.#takenItems.delete(id);
     this.#insert({ id, atMs });
   }
 
   remove(id: T): void {
     this.#scheduledItems.delete(id);
-    this.#taken.delete(id);
+    this.#takenItems.delete(id);
   }
 
   clear(): void {
     this.#scheduledItems.clear();
-    this.#taken.clear();
+    this.#takenItems.clear();
     this.#heap.clear();
   }
 
@@ -35,11 +35,11 @@ export class ExpiryQueue<T> {
    * The deadline that was set for an item. Taking the item and scheduling its retry do not change the result.
    */
   at(id: T): number | undefined {
-    return (this.#taken.get(id) ?? this.#scheduledItems.get(id))?.atMs;
+    return (this.#takenItems.get(id) ?? this.#scheduledItems.get(id))?.atMs;
   }
 
   isTaken(id: T): boolean {
-    return this.#taken.has(id);
+    return this.#takenItems.has(id);
   }
 
   /**
@@ -49,13 +49,13 @@ export class ExpiryQueue<T> {
   take(nowMs: number, countMax: number, retryMs: number): readonly T[] {
     const dueItems: Item<T>[] = [];
     for (;;) {
-      const top = this.#heap.peek();
-      if (top === undefined || top.atMs > nowMs || dueItems.length >= countMax) break;
+      const earliestItem = this.#heap.peek();
+      if (earliestItem === undefined || earliestItem.atMs > nowMs || dueItems.length >= countMax) break;
       this.#heap.pop();
-      if (this.#scheduledItems.get(top.id) === top) dueItems.push(top);
+      if (this.#scheduledItems.get(earliestItem.id) === earliestItem) dueItems.push(earliestItem);
     }
     for (const item of dueItems) {
-      if (!this.#taken.has(item.id)) this.#taken.set(item.id, item);
+      if (!this.#takenItems.has(item.id)) this.#takenItems.set(item.id, item);
       this.#insert({ id: item.id, atMs: nowMs + retryMs });
     }
     return dueItems.map(({ id }) => id);

@@ -82,7 +82,7 @@ export class Lessor {
     this.#leases.set(id, lease);
     this.#save(lease);
     if (this.isPrimary) {
-      this.#schedule(lease, nowMs, 0);
+      this.#scheduleExpiry(lease, nowMs, 0);
       this.#grantListener();
     }
     return undefined;
@@ -166,7 +166,7 @@ export class Lessor {
    */
   promote(nowMs: number, extendMs: number): void {
     this.#extendMs = extendMs;
-    for (const lease of this.#leases.values()) this.#schedule(lease, nowMs);
+    for (const lease of this.#leases.values()) this.#scheduleExpiry(lease, nowMs);
   }
 
   demote(): void {
@@ -195,7 +195,7 @@ export class Lessor {
     if (lease === undefined || expiresAtMs === undefined) return 'notFound';
     if (expiresAtMs <= nowMs || this.#deadlines.isTaken(id)) return 'expired';
     if (lease.remainingTtl > 0) return 'checkpointed';
-    this.#schedule(lease, nowMs, 0);
+    this.#scheduleExpiry(lease, nowMs, 0);
     return { ttl: lease.ttl };
   }
 
@@ -216,7 +216,7 @@ export class Lessor {
     });
   }
 
-  #schedule(lease: MutableLease, nowMs: number, extendMs = this.#extendMs ?? 0): void {
+  #scheduleExpiry(lease: MutableLease, nowMs: number, extendMs = this.#extendMs ?? 0): void {
     const ttl = lease.remainingTtl > 0 ? lease.remainingTtl : lease.ttl;
     this.#deadlines.set(lease.id, nowMs + ttl * 1000 + extendMs);
     this.#scheduleCheckpoint(lease, nowMs);

@@ -97,8 +97,8 @@ export class MemberTable {
       this.#members.set(id, member);
     }
     for (const [key] of meta.entries(removedPrefix)) this.#removedIds.add(key.slice(removedPrefix.length));
-    const stored = meta.get(configurationKey);
-    this.#configuration = stored === undefined ? emptyConfiguration : readConfiguration(new ByteReader(stored));
+    const storedConfiguration = meta.get(configurationKey);
+    this.#configuration = storedConfiguration === undefined ? emptyConfiguration : readConfiguration(new ByteReader(storedConfiguration));
   }
 
   get configuration(): Configuration {
@@ -153,7 +153,7 @@ export class MemberTable {
     return this.#patchMember(id, { name, clientUrls });
   }
 
-  update(id: MemberId, peerUrls: readonly string[]): boolean {
+  updatePeerUrls(id: MemberId, peerUrls: readonly string[]): boolean {
     return this.#patchMember(id, { peerUrls });
   }
 

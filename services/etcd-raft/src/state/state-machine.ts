@@ -156,7 +156,7 @@ export class StoreState implements StateMachine {
   #checkCommand(command: Command, origin: Origin): StoreError | undefined {
     switch (command.type) {
       case 'txn':
-        return undefined; // `#txn` runs the checks after it decodes the request.
+        return undefined; // `#applyTxn` runs the checks after it decodes the request.
       case 'compact':
         return this.#checkCorruptAlarm() ?? this.auth.checkUser(origin);
       case 'leaseGrant':
@@ -187,7 +187,7 @@ export class StoreState implements StateMachine {
   #execute(index: number, command: Command, origin: Origin): ApplyResult {
     switch (command.type) {
       case 'txn':
-        return this.#txn(index, command.request, origin);
+        return this.#applyTxn(index, command.request, origin);
       case 'compact':
         return this.#applyCompaction(index, command.revision);
       case 'leaseGrant':
@@ -209,13 +209,13 @@ export class StoreState implements StateMachine {
           this.members.publish(command.id, command.name, command.clientUrls),
         );
       case 'memberUpdate':
-        return this.#memberChangeResult(index, this.members.update(command.id, command.peerUrls));
+        return this.#memberChangeResult(index, this.members.updatePeerUrls(command.id, command.peerUrls));
       default:
         return command satisfies never;
     }
   }
 
-  #txn(index: number, bytes: Uint8Array, origin: Origin): ApplyResult {
+  #applyTxn(index: number, bytes: Uint8Array, origin: Origin): ApplyResult {
     const request = readTxn(bytes);
     if (request instanceof StoreError) return { type: 'refused', error: request };
     const error =

@@ -7,9 +7,9 @@ export const tokenTtlMs = 300_000;
  * The size of the LRU cache of verified tokens. An evicted token loses its extensions, and expires at its
  * original `expiresAtMs`.
  */
-const verifiedMax = 1_000;
+const cachedTokensMax = 1_000;
 
-interface Token {
+interface TokenClaims {
   readonly user: string;
   readonly passwordRevision: number;
   /** Wall time. Members' clocks may differ by seconds, but tokens last minutes. */
@@ -26,7 +26,7 @@ interface Token {
 export class Tokens {
   readonly #auth: AuthStore;
   /** In the order of their last use. */
-  readonly #verified = new Map<string, Token>();
+  readonly #verifiedTokens = new Map<string, TokenClaims>();
   #cachedSigningKey: Uint8Array | undefined;
 
   constructor(auth: AuthStore) {
@@ -34,35 +34,35 @@ export class Tokens {
   }
 
   issue(user: string, nowMs: number): string {
-    const passwordRevision = this.#auth.user(user)?.passwordRevision ?? 0;
+    const passwordRevision = this.#auth.getUser(user)?.passwordRevision ?? 0;
     const expiresAtMs = Math.floor(nowMs) + tokenTtlMs;
-    const signed = `${Buffer.from(user).toString('base64url')}.${passwordRevision}.${expiresAtMs}`;
-    return `${signed}.${this.#sign(signed).toString('base64url')}`;
+    const payload = `${Buffer.from(user).toString('base64url')}.${passwordRevision}.${expiresAtMs}`;
+    return `${payload}.${this.#sign(payload).toString('base64url')}`;
   }
 
   /** Returns the token's user, and extends the token. Undefined for a forged, expired or revoked token. */
   verify(token: string, nowMs: number): string | undefined {
     if (this.#cachedSigningKey !== this.#auth.tokenKey) {
-      this.#verified.clear();
+      this.#verifiedTokens.clear();
       this.#cachedSigningKey = this.#auth.tokenKey;
     }
-    const claims = this.#verified.get(token) ?? this.#parseAndVerify(token);
+    const claims = this.#verifiedTokens.get(token) ?? this.#parseAndVerify(token);
     if (claims === undefined || claims.expiresAtMs <= nowMs) return undefined;
-    const user = this.#auth.user(claims.user);
+    const user = this.#auth.getUser(claims.user);
     if (user === undefined || user.passwordRevision !== claims.passwordRevision) return undefined;
-    this.#verified.delete(token);
-    this.#verified.set(token, { ...claims, expiresAtMs: Math.max(claims.expiresAtMs, nowMs + tokenTtlMs) });
-    const [oldestToken] = this.#verified.keys();
-    if (oldestToken !== undefined && this.#verified.size > verifiedMax) this.#verified.delete(oldestToken);
+    this.#verifiedTokens.delete(token);
+    this.#verifiedTokens.set(token, { ...claims, expiresAtMs: Math.max(claims.expiresAtMs, nowMs + tokenTtlMs) });
+    const [oldestToken] = this.#verifiedTokens.keys();
+    if (oldestToken !== undefined && this.#verifiedTokens.size > cachedTokensMax) this.#verifiedTokens.delete(oldestToken);
     return claims.user;
   }
 
-  #parseAndVerify(token: string): Token | undefined {
+  #parseAndVerify(token: string): TokenClaims | undefined {
     const [user, passwordRevision, expiresAtMs, signature, ...extraParts] = token.split('.');
     if (user === undefined || signature === undefined || extraParts.length > 0) return undefined;
-    const signed = `${user}.${passwordRevision}.${expiresAtMs}`;
+    const payload = `${user}.${passwordRevision}.${expiresAtMs}`;
     const actualSignature = Buffer.from(signature, 'base64url');
-    const expectedSignature = this.#sign(signed);
+    const expectedSignature = this.#sign(payload);
     if (actualSignature.byteLength !== expectedSignature.byteLength || !timingSafeEqual(actualSignature, expectedSignature)) return undefined;
     return {
       user: Buffer.from(user, 'base64url').toString(),

@@ -13,7 +13,7 @@ import type { SnapshotMetadata } from '../raft/types.js';
  * and read one frame at a time, so they never have to fit in memory.
  */
 const magic = 0x504e534b; // "KSNP"
-const version = 2;
+const formatVersion = 2;
 const frameHeaderBytes = 8;
 /** Larger frames are invalid. */
 const frameBytesMax = 64 * 2 ** 20;
@@ -66,8 +66,8 @@ export class SnapshotStore {
   async write(metadata: SnapshotMetadata, chunks: Iterable<Uint8Array>): Promise<SnapshotFile> {
     await this.#disk.makeDirectory(this.#directory);
     const path = this.#pathOf(metadata.index);
-    const temporary = `${path}.tmp`;
-    const file = await this.#disk.open(temporary, { create: true, truncate: true });
+    const temporaryPath = `${path}.tmp`;
+    const file = await this.#disk.open(temporaryPath, { create: true, truncate: true });
     const writer = new FrameWriter(file);
     try {
       await writer.writeFrame(encodeMetadata(metadata));
@@ -77,7 +77,7 @@ export class SnapshotStore {
     } finally {
       await file.close();
     }
-    await this.#publish(temporary, path);
+    await this.#publish(temporaryPath, path);
     return this.#updateLatest({ path, metadata, bytes: writer.bytes, checksum: writer.checksum });
   }
 
@@ -101,7 +101,7 @@ export class SnapshotStore {
       const reader = await SnapshotReader.open(this.#disk, path);
       try {
         await consume(verifiedChunks(reader));
-        if (reader.whole !== undefined) return this.#updateLatest(reader.whole);
+        if (reader.verifiedFile !== undefined) return this.#updateLatest(reader.verifiedFile);
       } catch (error) {
         if (!(error instanceof BytesError)) throw error;
       } finally {
@@ -142,21 +142,21 @@ export class SnapshotStore {
     for (const name of await this.#disk.list(this.#directory))
       if (name.endsWith('.part') && name !== partialName) await this.#disk.remove(`${this.#directory}/${name}`);
     const path = `${this.#directory}/${partialName}`;
-    const offset = (await this.#disk.exists(path)) ? (await verify(this.#disk, path)).wholeBytes : 0;
+    const offset = (await this.#disk.exists(path)) ? (await verifyFile(this.#disk, path)).validBytes : 0;
     const file = await this.#disk.open(path, { create: true });
     await file.truncate(offset);
     return new IncomingSnapshot(file, offset, () => this.#accept(path, offer));
   }
 
   async #accept(partialPath: string, offer: SnapshotOffer): Promise<SnapshotFile> {
-    const { whole } = await verify(this.#disk, partialPath);
-    if (whole === undefined || whole.metadata.index !== offer.index || whole.checksum !== offer.checksum) {
+    const { verifiedFile } = await verifyFile(this.#disk, partialPath);
+    if (verifiedFile === undefined || verifiedFile.metadata.index !== offer.index || verifiedFile.checksum !== offer.checksum) {
       await this.#disk.remove(partialPath);
       throw new BytesError('the snapshot that arrived does not match its checksum');
     }
     const path = this.#pathOf(offer.index);
     await this.#publish(partialPath, path);
-    return this.#updateLatest({ ...whole, path });
+    return this.#updateLatest({ ...verifiedFile, path });
   }
 
   #updateLatest(file: SnapshotFile): SnapshotFile {
@@ -253,9 +253,9 @@ class SnapshotReader {
   #metadata: SnapshotMetadata | undefined;
   #checksum = 0;
   /** Length of the valid frames read so far. */
-  wholeBytes = 0;
+  validBytes = 0;
   /** Set once the whole file has been read and verified. */
-  whole: SnapshotFile | undefined;
+  verifiedFile: SnapshotFile | undefined;
 
   private constructor(file: DiskFile, path: string, bytes: number) {
     this.#file = file;
@@ -278,7 +278,7 @@ class SnapshotReader {
         this.#metadata = decodeMetadata(this.#path, payload);
         if (this.#metadata === undefined) return;
       }
-      this.wholeBytes += frameHeaderBytes + payload.byteLength;
+      this.validBytes += frameHeaderBytes + payload.byteLength;
     }
   }
 
@@ -288,9 +288,9 @@ class SnapshotReader {
 
   /** Undefined at the end, and at an invalid frame. */
   async #readFrame(): Promise<Uint8Array | undefined> {
-    const start = this.wholeBytes + frameHeaderBytes;
+    const start = this.validBytes + frameHeaderBytes;
     if (start > this.#bytes) return undefined;
-    const header = await this.#file.read(this.wholeBytes, frameHeaderBytes);
+    const header = await this.#file.read(this.validBytes, frameHeaderBytes);
     const view = new DataView(header.buffer, header.byteOffset, header.byteLength);
     const length = view.getUint32(0, true);
     const crc = view.getUint32(4, true);
@@ -307,8 +307,8 @@ class SnapshotReader {
 
   #markVerified(): void {
     if (this.#metadata === undefined) return;
-    this.wholeBytes = this.#bytes;
-    this.whole = {
+    this.validBytes = this.#bytes;
+    this.verifiedFile = {
       path: this.#path,
       metadata: this.#metadata,
       bytes: this.#bytes,
@@ -320,17 +320,17 @@ class SnapshotReader {
 /** Throws BytesError at the end if the file is incomplete or damaged. */
 async function* verifiedChunks(reader: SnapshotReader): AsyncGenerator<Uint8Array, void, undefined> {
   yield* reader.readChunks();
-  if (reader.whole === undefined) throw new BytesError('the snapshot is damaged');
+  if (reader.verifiedFile === undefined) throw new BytesError('the snapshot is damaged');
 }
 
-async function verify(
+async function verifyFile(
   disk: Disk,
   path: string,
-): Promise<{ readonly whole: SnapshotFile | undefined; readonly wholeBytes: number }> {
+): Promise<{ readonly verifiedFile: SnapshotFile | undefined; readonly validBytes: number }> {
   const reader = await SnapshotReader.open(disk, path);
   try {
     for await (const _ of reader.readChunks());
-    return { whole: reader.whole, wholeBytes: reader.wholeBytes };
+    return { verifiedFile: reader.verifiedFile, validBytes: reader.validBytes };
   } finally {
     await reader.close();
   }
@@ -338,7 +338,7 @@ async function verify(
 
 function encodeMetadata({ index, term, configuration }: SnapshotMetadata): Uint8Array {
   return writeConfiguration(
-    new ByteWriter().uint(magic).uint(version).uint(index).uint(term),
+    new ByteWriter().uint(magic).uint(formatVersion).uint(index).uint(term),
     configuration,
   ).finish();
 }
@@ -349,8 +349,8 @@ function decodeMetadata(path: string, payload: Uint8Array): SnapshotMetadata | u
     const reader = new ByteReader(payload);
     if (reader.uint() !== magic) return undefined;
     const foundFormat = reader.uint();
-    if (foundFormat > version) throw new NewerFormatError(path, { foundFormat, supportedFormat: version });
-    if (foundFormat < version) return undefined;
+    if (foundFormat > formatVersion) throw new NewerFormatError(path, { foundFormat, supportedFormat: formatVersion });
+    if (foundFormat < formatVersion) return undefined;
     return { index: reader.uint(), term: reader.uint(), configuration: readConfiguration(reader) };
   } catch (error) {
     if (error instanceof BytesError) return undefined;

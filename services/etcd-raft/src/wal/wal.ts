@@ -12,7 +12,7 @@ import type { Entry, HardState, SnapshotMetadata } from '../raft/types.js';
  * written and synced. README.md describes the format, and how a torn last write differs from later damage.
  */
 const magic = 0x4c41574b; // "KWAL"
-const version = 2;
+const formatVersion = 2;
 const headerBytes = 24;
 const segmentBytesMax = 16 * 2 ** 20;
 /**
@@ -20,7 +20,7 @@ const segmentBytesMax = 16 * 2 ** 20;
  * keeps most syncs cheap: if a file grows, fdatasync must commit the file system's journal, and waits for all
  * other writes in that journal.
  */
-const zerosAhead = new Uint8Array(60 * 1024);
+const preallocatedZeros = new Uint8Array(60 * 1024);
 const fileNamePattern = /^[0-9a-f]{16}\.wal$/;
 
 export interface WalRecord {
@@ -84,7 +84,7 @@ export class Wal {
   #file: DiskFile;
   /** Position of the next frame. The segment has only zeros from there to its end. */
   #position: number;
-  #size: number;
+  #fileSize: number;
   #hardState: HardState;
   #failure: Error | undefined;
 
@@ -104,7 +104,7 @@ export class Wal {
     this.#segments = parts.segments;
     this.#file = parts.file;
     this.#position = parts.position;
-    this.#size = parts.size;
+    this.#fileSize = parts.size;
     this.#hardState = hardState;
   }
 
@@ -148,7 +148,7 @@ export class Wal {
     if (lastSegment === undefined) segments.push(activeSegment.segment);
     const wal = new Wal({ disk, directory, segments, file: activeSegment.file, position, size }, hardState);
     // The segment is new, or the process crashed before it wrote the segment's head.
-    if (position === 0) await wal.#writeHead();
+    if (position === 0) await wal.#writeSegmentHead();
     return { wal, contents: { hardState, snapshot, entries } };
   }
 
@@ -186,11 +186,11 @@ export class Wal {
     const parts = encodeRecord(record, isSegmentHead);
     const { header, size } = encodeHeader(this.#position, parts);
     const end = this.#position + headerBytes + size;
-    const mustGrow = end > this.#size;
-    await this.#file.write(this.#position, mustGrow ? [header, ...parts, zerosAhead] : [header, ...parts]);
+    const mustGrow = end > this.#fileSize;
+    await this.#file.write(this.#position, mustGrow ? [header, ...parts, preallocatedZeros] : [header, ...parts]);
     await this.#file.sync();
     this.#position = end;
-    if (mustGrow) this.#size = end + zerosAhead.byteLength;
+    if (mustGrow) this.#fileSize = end + preallocatedZeros.byteLength;
     if (record.hardState !== undefined) this.#hardState = record.hardState;
     const segment = this.#segments.at(-1);
     const lastIndex = record.entries.at(-1)?.index ?? record.snapshot?.index;
@@ -206,16 +206,16 @@ export class Wal {
     await this.#file.close();
     this.#file = file;
     this.#position = 0;
-    this.#size = 0;
+    this.#fileSize = 0;
     this.#segments.push({ ...segment, lastIndex: previousSegment?.lastIndex ?? 0 });
-    await this.#writeHead();
+    await this.#writeSegmentHead();
   }
 
   /**
    * Each segment starts with the version of the format and the hard state, so that older segments are
    * needed for their entries only.
    */
-  #writeHead(): Promise<void> {
+  #writeSegmentHead(): Promise<void> {
     return this.#write({ hardState: this.#hardState, entries: [] }, true);
   }
 }
@@ -253,7 +253,7 @@ function encodeRecord(record: WalRecord, isSegmentHead: boolean): Uint8Array[] {
       (snapshot === undefined ? 0 : recordFlags.snapshot) |
       (isSegmentHead ? recordFlags.segmentHead : 0),
   );
-  if (isSegmentHead) writer.uint(version);
+  if (isSegmentHead) writer.uint(formatVersion);
   if (hardState !== undefined)
     writer
       .uint(hardState.term)
@@ -273,8 +273,8 @@ function decodeRecord(path: string, bytes: Uint8Array, isSegmentHead: boolean): 
     throw new BytesError('it is of format 1, which is no longer read');
   if ((flags & recordFlags.segmentHead) !== 0) {
     const foundFormat = reader.uint();
-    if (foundFormat > version) throw new NewerFormatError(path, { foundFormat, supportedFormat: version });
-    if (foundFormat < version) throw new BytesError(`it is of format ${foundFormat}, which is no longer read`);
+    if (foundFormat > formatVersion) throw new NewerFormatError(path, { foundFormat, supportedFormat: formatVersion });
+    if (foundFormat < formatVersion) throw new BytesError(`it is of format ${foundFormat}, which is no longer read`);
   }
   if ((flags & ~(recordFlags.hardState | recordFlags.snapshot | recordFlags.segmentHead)) !== 0)
     throw new BytesError(`a record has the unknown flags ${flags}`);

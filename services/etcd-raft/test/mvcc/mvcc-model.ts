@@ -113,8 +113,8 @@ export class Model {
 
   /** Checks puts before reads, on the branches that will be taken. */
   #checkTxn(request: TxnRequest, initialState: State): void {
-    const taken = [...this.#takenOperations(request, initialState)];
-    for (const operation of taken) {
+    const operations = [...this.#takenOperations(request, initialState)];
+    for (const operation of operations) {
       if (operation.type !== 'put') continue;
       if (
         (operation.ignoreValue === true || operation.ignoreLease === true) &&
@@ -125,7 +125,7 @@ export class Model {
       // Only leases 1 to 9 exist in these tests.
       if (lease > 9n) throw new Refusal('leaseNotFound');
     }
-    for (const operation of taken)
+    for (const operation of operations)
       if (operation.type === 'range') this.#checkRevision(operation.revision ?? 0);
   }
 

@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import t from 'tap';
 import { bytes, openLmdb, text } from './mvcc-stores.js';
 
-const writer = fileURLToPath(new URL('mvcc-crash-writer-main.js', import.meta.url));
+const writerScript = fileURLToPath(new URL('mvcc-crash-writer-main.js', import.meta.url));
 
 /**
  * A child process commits continuously until the test kills it. Each commit sets the key "n" to the commit's
@@ -17,7 +17,7 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
   const directory = mkdtempSync(join(tmpdir(), 'mvcc-crash-'));
   let previousIndex = 0;
   for (let round = 0; round < 6; round += 1) {
-    const child = spawn(process.execPath, [writer, directory], { stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(process.execPath, [writerScript, directory], { stdio: ['ignore', 'pipe', 'inherit'] });
     let reportedIndex = 0;
     child.stdout.on('data', (data: Buffer) => {
       reportedIndex = Number(data.toString().trim().split('\n').at(-1));
@@ -47,7 +47,7 @@ t.test('after a crash, an LMDB store contains no partial or duplicated commits',
 
 t.test('after a crash during a restore into LMDB, the store is empty', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'mvcc-crash-'));
-  const child = spawn(process.execPath, [writer, directory, 'restore'], {
+  const child = spawn(process.execPath, [writerScript, directory, 'restore'], {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   await new Promise((resolve) => child.once('close', resolve));

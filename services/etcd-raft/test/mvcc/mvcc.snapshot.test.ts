@@ -15,13 +15,13 @@ function applyStep(store: MvccStore, action: Step): void {
 
 /** Splits a snapshot into chunks of another size, as a network transfer might. */
 function* rechunk(chunks: Iterable<Uint8Array>, chunkBytes: number): Generator<Uint8Array> {
-  const whole = Buffer.concat([...chunks]);
-  for (let index = 0; index < whole.byteLength; index += chunkBytes) yield whole.subarray(index, index + chunkBytes);
+  const snapshotBytes = Buffer.concat([...chunks]);
+  for (let index = 0; index < snapshotBytes.byteLength; index += chunkBytes) yield snapshotBytes.subarray(index, index + chunkBytes);
 }
 
 for (const sourceKind of backendKinds)
-  for (const to of backendKinds)
-    t.test(`${sourceKind.name} to ${to.name}: a snapshot is not affected by writes while it is read`, async (t) => {
+  for (const targetKind of backendKinds)
+    t.test(`${sourceKind.name} to ${targetKind.name}: a snapshot is not affected by writes while it is read`, async (t) => {
       const steps = fc.array(stepArbitrary, { maxLength: 40 });
       const property = fc.asyncProperty(
         steps,
@@ -29,7 +29,7 @@ for (const sourceKind of backendKinds)
         fc.integer({ min: 1, max: 500 }),
         async (initialSteps, laterSteps, chunkBytes) => {
           const source = sourceKind.open();
-          let target = to.open();
+          let target = targetKind.open();
           for (const action of initialSteps) applyStep(source.store, action);
           source.store.meta.put('member/1', bytes('me'));
           source.store.commit(initialSteps.length + 1);
@@ -46,7 +46,7 @@ for (const sourceKind of backendKinds)
           const restoredStore = target.store;
           if (JSON.stringify(restoredStore.hashSync()) !== JSON.stringify(hash)) throw new Error('another state');
           if (restoredStore.appliedIndex !== initialSteps.length + 1) throw new Error('another applied index');
-          if (to.isDurable) {
+          if (targetKind.isDurable) {
             target = await target.reopen();
             if (JSON.stringify(target.store.hashSync()) !== JSON.stringify(hash))
               throw new Error('another state after reopening');
@@ -54,7 +54,7 @@ for (const sourceKind of backendKinds)
           await Promise.all([source.dispose(), target.dispose()]);
         },
       );
-      const numRuns = sourceKind.isDurable || to.isDurable ? 12 : 100;
+      const numRuns = sourceKind.isDurable || targetKind.isDurable ? 12 : 100;
       await t.resolves(fc.assert(property, { numRuns }));
     });
 
@@ -104,19 +104,19 @@ for (const kind of backendKinds)
       for (let index = 0; index < 50; index += 1) source.store.txn(txnRequest(put(`k${index}`, `${index}`)), undefined);
       source.store.meta.put('a', bytes('b'));
       source.store.commit(1);
-      const whole = Buffer.concat([...source.store.snapshot()]);
+      const snapshotBytes = Buffer.concat([...source.store.snapshot()]);
       await source.dispose();
       const withFlippedBit = (index: number) => {
-        const copy = Buffer.from(whole);
+        const copy = Buffer.from(snapshotBytes);
         copy.writeUInt8(copy.readUInt8(index) ^ 0x10, index);
         return copy;
       };
-      const offsets = [0, 12, 20, 40, 60, 200, whole.byteLength - 3];
-      const truncatedLengths = [5, 13, 50, 300, whole.byteLength - 1];
+      const offsets = [0, 12, 20, 40, 60, 200, snapshotBytes.byteLength - 3];
+      const truncatedLengths = [5, 13, 50, 300, snapshotBytes.byteLength - 1];
       const invalidSnapshots = [
         ...offsets.map(withFlippedBit),
-        ...truncatedLengths.map((index) => whole.subarray(0, index)),
-        Buffer.concat([whole, whole]),
+        ...truncatedLengths.map((index) => snapshotBytes.subarray(0, index)),
+        Buffer.concat([snapshotBytes, snapshotBytes]),
       ];
       for (const invalidSnapshot of invalidSnapshots) {
         let fixture = kind.open();
@@ -124,7 +124,7 @@ for (const kind of backendKinds)
         fixture.store.commit(5);
         // Byte 12 is the format version, so flipping a bit there makes the snapshot look newer.
         const name =
-          invalidSnapshot[12] === whole[12] || invalidSnapshot.byteLength < 13 ? 'SnapshotError' : 'NewerFormatError';
+          invalidSnapshot[12] === snapshotBytes[12] || invalidSnapshot.byteLength < 13 ? 'SnapshotError' : 'NewerFormatError';
         await t.rejects(fixture.store.restore([invalidSnapshot]), { name });
         t.match(
           fixture.store.range(allKeys),
@@ -173,7 +173,7 @@ for (const kind of backendKinds)
     t.match(store.range(allKeys), unavailableError, 'a half-restored state is not served');
     t.match(store.readTxn(txnRequest({ type: 'range', ...allKeys })), unavailableError);
     t.match(await store.hashKv(0), unavailableError);
-    t.throws(() => store.view(), unavailableError);
+    t.throws(() => store.openView(), unavailableError);
     await t.rejects(store.hash(), unavailableError);
     await restorePromise;
     t.throws(() => snapshot.next(), /was replaced/);

@@ -125,7 +125,7 @@ function startWatch(store: MvccStore, action: { readonly watch: WatchRequest; re
   }
 }
 
-function storeStep(store: MvccStore, model: Model, action: Step, index: number): void {
+function applyStoreStep(store: MvccStore, model: Model, action: Step, index: number): void {
   if ('txn' in action) {
     if (!(store.txn(action.txn, undefined) instanceof StoreError)) model.txn(action.txn);
   } else if ('deleteKeys' in action) {
@@ -143,7 +143,7 @@ t.test('each watch gets its events once and in order, however its reader pauses 
     const model = new Model();
     const watches: TestWatch[] = [];
     for (const [index, action] of steps.entries()) {
-      if ('store' in action) storeStep(store, model, action.store, index + 1);
+      if ('store' in action) applyStoreStep(store, model, action.store, index + 1);
       else if ('turns' in action) for (let i = 0; i < action.turns; i += 1) await nextTurn();
       else if ('watch' in action)
         watches.push(...[startWatch(store, action)].flatMap((testWatch) => testWatch ?? []));
@@ -207,23 +207,23 @@ function checkWatch(testWatch: TestWatch, model: Model): void {
 for (const kind of backendKinds)
   t.test(`${kind.name}: a slow reader delays no other watch, and catches up from history`, async (t) => {
     const { store, dispose } = kind.open();
-    const slow = new Reader();
+    const slowReader = new Reader();
     const fastReader = new Reader();
-    slow.capacity = 1;
-    store.watchHub.watch(allKeys, slow);
+    slowReader.capacity = 1;
+    store.watchHub.watch(allKeys, slowReader);
     store.watchHub.watch(allKeys, fastReader);
     for (let i = 0; i < 5000; i += 1) {
       store.txn(txnRequest(put(`k${i % 7}`, `${i}`)), undefined);
       store.commit(i + 1);
     }
     t.equal(fastReader.events.length, 5000, 'the fast reader gets all events immediately');
-    t.equal(slow.events.length, 1);
+    t.equal(slowReader.events.length, 1);
     t.strictSame(store.watchHub.counts, { watches: 2, behind: 1 });
     await nextTurn();
-    slow.resume();
+    slowReader.resume();
     await waitUntilSynced(store);
-    t.strictSame(slow.eventLines, fastReader.eventLines);
-    t.ok(slow.responses.length < 50, 'missed events arrive in few responses');
+    t.strictSame(slowReader.eventLines, fastReader.eventLines);
+    t.ok(slowReader.responses.length < 50, 'missed events arrive in few responses');
     await dispose();
   });
 
@@ -244,9 +244,9 @@ t.test('watches with identical filters share response objects', async (t) => {
 
 t.test('a large revision is sent in fragments if allowed, and resumes between them', async (t) => {
   const { store, dispose } = memoryBackend.open();
-  const whole = new Reader();
+  const plainReader = new Reader();
   const fragmentReader = new Reader();
-  store.watchHub.watch(allKeys, whole);
+  store.watchHub.watch(allKeys, plainReader);
   store.watchHub.watch({ ...allKeys, fragment: true }, fragmentReader);
   fragmentReader.capacity = 2;
   const value = 'v'.repeat(300_000);
@@ -254,7 +254,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
   store.txn(txnRequest(...puts), undefined);
   store.txn(txnRequest(put('z', '')), undefined);
   store.commit(1);
-  t.equal(whole.responses[0]?.events.length, 12, 'without fragments a revision stays whole');
+  t.equal(plainReader.responses[0]?.events.length, 12, 'without fragments a revision stays whole');
   t.equal(fragmentReader.responses.length, 2);
   fragmentReader.resume(1);
   await nextTurn();
@@ -270,7 +270,7 @@ t.test('a large revision is sent in fragments if allowed, and resumes between th
       [1, false],
     ],
   );
-  t.strictSame(fragmentReader.eventLines, whole.eventLines);
+  t.strictSame(fragmentReader.eventLines, plainReader.eventLines);
   await dispose();
 });
 

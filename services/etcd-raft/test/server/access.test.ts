@@ -27,7 +27,7 @@ const grpcDeniedError = { code: grpcCodes.permissionDenied, details: 'etcdserver
 const { healthMethods, kvMethods, leaseKeepAliveMethod, watchMethod } = etcdServices;
 
 /** Resolves to the error with which a gRPC stream ends. */
-async function streamError(stream: Readable): Promise<unknown> {
+async function waitForStreamError(stream: Readable): Promise<unknown> {
   const [error] = await once(stream.resume(), 'error');
   return error;
 }
@@ -46,8 +46,8 @@ t.test('certificates of nodes, proxies, schedulers and members give no access ov
     const client = await member.connectAs(commonName, ...organizations);
     await t.rejects(client.request(kvMethods.range, allKeys), grpcDeniedError, commonName);
     await t.rejects(client.request(kvMethods.deleteRange, allKeys), grpcDeniedError);
-    t.match(await streamError(client.openStream(watchMethod)), grpcDeniedError);
-    t.match(await streamError(client.openStream(leaseKeepAliveMethod)), grpcDeniedError);
+    t.match(await waitForStreamError(client.openStream(watchMethod)), grpcDeniedError);
+    t.match(await waitForStreamError(client.openStream(leaseKeepAliveMethod)), grpcDeniedError);
     t.strictSame(
       (await client.request(healthMethods.check, {})).status,
       'serving',
@@ -96,24 +96,24 @@ t.test('the chaos controller can only access keys under /kubelab-verdict/', asyn
     await close();
   });
   const put = (key: string) => ({ type: 'put' as const, key: bytes(key), value: bytes('v') });
-  const txn = (...success: TxnRequest['success']) => store.txn({ compare: [], success, failure: [] });
-  const verdictPut = put('/kubelab-verdict/a');
+  const runTxn = (...success: TxnRequest['success']) => store.txn({ compare: [], success, failure: [] });
+  const allowedPut = put('/kubelab-verdict/a');
   const openEndedRange = { key: bytes('/kubelab-verdict/'), rangeEnd: new Uint8Array(1) };
-  await txn(verdictPut);
-  t.equal((await store.range({ key: verdictPut.key })).count, 1);
+  await runTxn(allowedPut);
+  t.equal((await store.range({ key: allowedPut.key })).count, 1);
   const deniedError = { code: 'permissionDenied' };
-  await t.rejects(txn(verdictPut, put('/registry/a')), deniedError);
-  await t.rejects(txn({ type: 'txn', compare: [], success: [], failure: [put('/a')] }), deniedError);
+  await t.rejects(runTxn(allowedPut, put('/registry/a')), deniedError);
+  await t.rejects(runTxn({ type: 'txn', compare: [], success: [], failure: [put('/a')] }), deniedError);
   await t.rejects(store.range(openEndedRange), deniedError);
   await t.rejects(
     store.txn({ compare: [], success: [{ type: 'deleteRange', ...openEndedRange }], failure: [] }),
     deniedError,
   );
   await t.rejects(store.compact(1), deniedError);
-  const watch = async () => {
+  const startWatch = async () => {
     for await (const _ of store.watch(openEndedRange)) break;
   };
-  await t.rejects(watch(), deniedError);
+  await t.rejects(startWatch(), deniedError);
 });
 
 t.test('a node may call only the health check, and the dashboard only read methods', async (t) => {
@@ -121,11 +121,11 @@ t.test('a node may call only the health check, and the dashboard only read metho
   const { server, close } = openSoloServer(world, silentTelemetry(world, 'etcd-raft', 'access-test'));
   const node = { commonName: 'system:node:node-1', organizations: ['system:nodes'] };
   const dashboard = { commonName: 'dashboard-0', organizations: ['kubelab:operators'] };
-  const wire = storeService({ server, remoteLeaderName: () => undefined });
-  const wireMethods = [...Object.keys(wire.unary ?? {}), ...Object.keys(wire.stream ?? {})];
+  const wireService = storeService({ server, remoteLeaderName: () => undefined });
+  const wireMethods = [...Object.keys(wireService.unary ?? {}), ...Object.keys(wireService.stream ?? {})];
   const methods = [...gatewayHandlers(server).map(({ path }) => path), ...wireMethods];
   for (const method of wireMethods)
-    t.throws(() => wire.authorize?.(node, method), { code: 'permissionDenied' });
+    t.throws(() => wireService.authorize?.(node, method), { code: 'permissionDenied' });
   t.strictSame(
     methods.filter((method) => checkMethodAccess(node, method) === undefined),
     ['/grpc.health.v1.Health/Check'],

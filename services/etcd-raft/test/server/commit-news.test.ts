@@ -15,43 +15,43 @@ const appendMessage = (index: number): RaftMessage => ({
 });
 
 /**
- * Creates a CommitNotifier, which delays a Raft leader's commit messages during bursts of writes. `sent`
+ * Creates a CommitNotifier, which delays a Raft leader's commit messages during bursts of writes. `sentMessages`
  * records each message as `TYPE COMMIT_INDEX at MS`.
  */
 function setUp() {
   const simulation = createSimulation({ seed: 1 });
-  const sent: string[] = [];
+  const sentMessages: string[] = [];
   const send = (message: RaftMessage) => {
     const index = 'commit' in message ? message.commit : 0;
-    sent.push(`${message.type} ${index} at ${Math.round(simulation.nowMs)}`);
+    sentMessages.push(`${message.type} ${index} at ${Math.round(simulation.nowMs)}`);
   };
   const notifier = new CommitNotifier(simulation.world('a'), { send });
-  return { notifier, sent, runUntil: (untilMs: number) => simulation.run({ untilMs }) };
+  return { notifier, sentMessages, runUntil: (untilMs: number) => simulation.run({ untilMs }) };
 }
 
 t.test('the commit of a single write is sent immediately', async (t) => {
-  const { notifier, sent, runUntil } = setUp();
+  const { notifier, sentMessages, runUntil } = setUp();
   notifier.send(commitMessage(1));
-  t.strictSame(sent, [], 'the message waits for the next event loop turn, so that client responses go first');
+  t.strictSame(sentMessages, [], 'the message waits for the next event loop turn, so that client responses go first');
   await runUntil(100);
-  t.strictSame(sent, ['commit 1 at 0']);
+  t.strictSame(sentMessages, ['commit 1 at 0']);
 });
 
 t.test('the commit index is sent with the next entries, or alone after the last write', async (t) => {
-  const { notifier, sent, runUntil } = setUp();
+  const { notifier, sentMessages, runUntil } = setUp();
   notifier.send(commitMessage(1));
   await runUntil(1);
   notifier.send(commitMessage(2));
   notifier.send(appendMessage(2));
   notifier.send(commitMessage(3));
   await runUntil(100);
-  t.strictSame(sent, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
+  t.strictSame(sentMessages, ['commit 1 at 0', 'appendEntries 2 at 0', 'commit 3 at 2']);
 });
 
 t.test('a ReadIndex reply never overtakes the commit index', async (t) => {
-  const { notifier, sent, runUntil } = setUp();
+  const { notifier, sentMessages, runUntil } = setUp();
   notifier.send(commitMessage(1));
   notifier.send({ ...envelope, type: 'readIndexReply', context: 1, index: 1 });
   await runUntil(100);
-  t.strictSame(sent, ['commit 1 at 0', 'readIndexReply 0 at 0']);
+  t.strictSame(sentMessages, ['commit 1 at 0', 'readIndexReply 0 at 0']);
 });

@@ -25,9 +25,9 @@ t.test("followers serve lease requests; an expired lease's keys are deleted in o
   const cluster = await startCluster(1);
   await cluster.run(async () => {
     const server = cluster.follower();
-    const short = await server.leaseGrant({ id: 0n, ttl: 0 }, caller());
-    t.equal(short.ttl, 1, 'the minimum TTL is 1.5 election timeouts');
-    t.ok(short.id > 0n && short.id < 2n ** 63n);
+    const shortLease = await server.leaseGrant({ id: 0n, ttl: 0 }, caller());
+    t.equal(shortLease.ttl, 1, 'the minimum TTL is 1.5 election timeouts');
+    t.ok(shortLease.id > 0n && shortLease.id < 2n ** 63n);
     const { id } = await server.leaseGrant({ id: 7n, ttl: 4 }, caller());
     t.equal(await rejectionMessage(server.leaseGrant({ id, ttl: 4 }, caller())), 'etcdserver: lease already exists');
     const { header } = await server.txn(txnOf(put('x', '1', id), put('y', '1', id), put('z', '1')), caller());
@@ -61,13 +61,13 @@ t.test('the response to a renewal has a revision from before the renewal', async
     const [name = ''] = memberNames.filter((candidate) => candidate !== cluster.leaderName());
     const server = cluster.server(name);
     const firstWrite = await server.txn(txnOf(put('x', '1')), caller());
-    const slow = { delayMs: 1_000, kinds: ['peer.leaseKeepAlive'] };
-    cluster.members.get(name)?.links.set(cluster.leaderName() ?? '', slow);
-    const startedMs = cluster.simulation.nowMs;
+    const renewalDelay = { delayMs: 1_000, kinds: ['peer.leaseKeepAlive'] };
+    cluster.members.get(name)?.links.set(cluster.leaderName() ?? '', renewalDelay);
+    const startedAtMs = cluster.simulation.nowMs;
     const renewal = server.leaseKeepAlive(id, caller());
     await server.txn(txnOf(put('x', '2')), caller());
     t.equal((await renewal).header.revision, firstWrite.header.revision);
-    t.ok(cluster.simulation.nowMs - startedMs >= 1_000, 'the renewal was delayed until after the second write');
+    t.ok(cluster.simulation.nowMs - startedAtMs >= 1_000, 'the renewal was delayed until after the second write');
   });
 });
 

@@ -3,7 +3,7 @@ import { clientAddress } from '../../src/server/bootstrap/new-cluster.js';
 import { caller, EtcdCluster, readValue, put, rejectionMessage, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
-const urlOf = (host: string) => [`https://${host}:2380`];
+const peerUrlsOf = (host: string) => [`https://${host}:2380`];
 
 async function startCluster(seed: number): Promise<EtcdCluster> {
   const cluster = new EtcdCluster(seed, { snapshotEntries: 30, snapshotKeepEntries: 5 });
@@ -22,7 +22,7 @@ async function listMembers(cluster: EtcdCluster, server = cluster.leader()) {
 }
 
 async function findMemberId(cluster: EtcdCluster, name: string): Promise<string> {
-  const member = (await listMembers(cluster)).find(({ peerUrls }) => peerUrls[0] === urlOf(name)[0]);
+  const member = (await listMembers(cluster)).find(({ peerUrls }) => peerUrls[0] === peerUrlsOf(name)[0]);
   return member?.id ?? '0'.repeat(16);
 }
 
@@ -65,13 +65,13 @@ t.test('a new member joins as a learner and is promoted; then the old leader can
   await cluster.run(async () => {
     for (let i = 0; i < 100; i += 1) await cluster.leader().txn(txnOf(put(`k${i}`, 'x')), caller());
     const follower = cluster.follower();
-    const { member, members } = await follower.memberAdd({ peerUrls: urlOf('d'), isLearner: true }, caller());
+    const { member, members } = await follower.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: true }, caller());
     t.match(member, { name: '', isLearner: true });
     t.equal(members.length, 4);
     const duplicateMessage = 'etcdserver: Peer URLs already exists';
-    t.equal(await rejectionMessage(follower.memberAdd({ peerUrls: urlOf('d'), isLearner: true }, caller())), duplicateMessage);
+    t.equal(await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: true }, caller())), duplicateMessage);
     t.equal(
-      await rejectionMessage(follower.memberAdd({ peerUrls: urlOf('e'), isLearner: true }, caller())),
+      await rejectionMessage(follower.memberAdd({ peerUrls: peerUrlsOf('e'), isLearner: true }, caller())),
       'etcdserver: too many learner members in cluster',
     );
     t.equal(
@@ -111,16 +111,16 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
     t.equal(await rejectionMessage(server.memberRemove(unknownId, caller())), 'etcdserver: member not found');
     t.equal(await rejectionMessage(server.memberPromote(unknownId, caller())), 'etcdserver: member not found');
     t.equal(
-      await rejectionMessage(server.memberUpdate({ id: unknownId, peerUrls: urlOf('x') }, caller())),
+      await rejectionMessage(server.memberUpdate({ id: unknownId, peerUrls: peerUrlsOf('x') }, caller())),
       'etcdserver: member not found',
     );
     t.equal(
       await rejectionMessage(server.memberAdd({ peerUrls: ['nonsense'], isLearner: false }, caller())),
       'etcdserver: given member URLs are invalid',
     );
-    await server.memberAdd({ peerUrls: urlOf('d'), isLearner: false }, caller());
+    await server.memberAdd({ peerUrls: peerUrlsOf('d'), isLearner: false }, caller());
     t.equal(
-      await rejectionMessage(server.memberAdd({ peerUrls: urlOf('e'), isLearner: false }, caller())),
+      await rejectionMessage(server.memberAdd({ peerUrls: peerUrlsOf('e'), isLearner: false }, caller())),
       'etcdserver: unhealthy cluster',
     );
     const [firstName = '', secondName = ''] = memberNames.filter((name) => cluster.server(name) !== server);
@@ -138,16 +138,16 @@ t.test('changes that are invalid, or could lose the quorum, are refused', async 
 t.test('while a member is down, no voter is added, and only that member can be removed', async (t) => {
   const cluster = await startCluster(6);
   await cluster.run(async () => {
-    const [crashedName = '', up = ''] = memberNames.filter((name) => name !== cluster.leaderName());
-    const ids = { down: await findMemberId(cluster, crashedName), up: await findMemberId(cluster, up) };
+    const [crashedName = '', runningName = ''] = memberNames.filter((name) => name !== cluster.leaderName());
+    const ids = { down: await findMemberId(cluster, crashedName), up: await findMemberId(cluster, runningName) };
     cluster.crash(crashedName);
     const tryAddMember = (host: string, isLearner: boolean) =>
-      rejectionMessage(cluster.leader().memberAdd({ peerUrls: urlOf(host), isLearner }, caller()));
+      rejectionMessage(cluster.leader().memberAdd({ peerUrls: peerUrlsOf(host), isLearner }, caller()));
     // The leader notices an unresponsive member after two election timeouts.
     await cluster.wait(1_000);
-    const unhealthy = 'etcdserver: unhealthy cluster';
-    t.equal(await tryAddMember('d', false), unhealthy);
-    t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.up, caller())), unhealthy);
+    const unhealthyMessage = 'etcdserver: unhealthy cluster';
+    t.equal(await tryAddMember('d', false), unhealthyMessage);
+    t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.up, caller())), unhealthyMessage);
     t.equal(await tryAddMember('d', true), 'it was not refused');
     t.equal(await rejectionMessage(cluster.leader().memberRemove(ids.down, caller())), 'it was not refused');
     t.equal(await tryAddMember('e', false), 'it was not refused');
@@ -157,10 +157,10 @@ t.test('while a member is down, no voter is added, and only that member can be r
 t.test('leadership is transferred to the named member', async (t) => {
   const cluster = await startCluster(4);
   await cluster.run(async () => {
-    const to = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
-    await cluster.leader().moveLeader(await findMemberId(cluster, to), caller());
-    await cluster.waitUntil(() => cluster.leaderName() === to);
-    t.equal(await rejectionMessage(cluster.server(to).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
+    const transferee = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
+    await cluster.leader().moveLeader(await findMemberId(cluster, transferee), caller());
+    await cluster.waitUntil(() => cluster.leaderName() === transferee);
+    t.equal(await rejectionMessage(cluster.server(transferee).txn(txnOf(put('k', '1')), caller())), 'it was not refused');
   });
 });
 
@@ -169,10 +169,10 @@ t.test('peer URLs can be updated, and replication resumes once they are correct 
   await cluster.run(async () => {
     const followerName = memberNames.find((name) => name !== cluster.leaderName()) ?? '';
     const id = await findMemberId(cluster, followerName);
-    await cluster.leader().memberUpdate({ id, peerUrls: urlOf('elsewhere') }, caller());
+    await cluster.leader().memberUpdate({ id, peerUrls: peerUrlsOf('elsewhere') }, caller());
     const updatedMember = (await listMembers(cluster)).find((member) => member.id === id);
-    t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [urlOf('elsewhere'), followerName]);
-    await cluster.leader().memberUpdate({ id, peerUrls: urlOf(followerName) }, caller());
+    t.strictSame([updatedMember?.peerUrls, updatedMember?.name], [peerUrlsOf('elsewhere'), followerName]);
+    await cluster.leader().memberUpdate({ id, peerUrls: peerUrlsOf(followerName) }, caller());
     await cluster.leader().txn(txnOf(put('k', '1')), caller());
     t.equal(await readValue(cluster.server(followerName), 'k'), '1');
   });

@@ -144,7 +144,7 @@ interface WatchRecorder {
   progressCount: number;
 }
 
-function watcher(): WatchRecorder {
+function createWatchRecorder(): WatchRecorder {
   const events: StoreEvent[] = [];
   const recorder: WatchRecorder = {
     events,
@@ -170,9 +170,9 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
   await cluster.run(async () => {
     const server: EtcdServer = cluster.follower();
     for (const value of ['1', '2', '3']) await server.txn(txnOf(put('k', value)), caller());
-    const historyWatch = watcher();
+    const historyWatch = createWatchRecorder();
     server.watch({ key: bytes('k'), startRevision: 2, prevKv: true }, caller(), historyWatch.sink);
-    const idleWatch = watcher();
+    const idleWatch = createWatchRecorder();
     server.watch({ key: bytes('none'), progressNotify: true }, caller(), idleWatch.sink);
     await server.txn(txnOf(put('k', '4')), caller());
     await cluster.waitUntil(() => historyWatch.events.length === 4);
@@ -186,7 +186,7 @@ t.test('watches deliver past and new events, and are cancelled at a compacted re
     );
     await cluster.waitUntil(() => idleWatch.progressCount > 1);
     await server.compact({ revision: 4, physical: false }, caller());
-    const compactedWatch = watcher();
+    const compactedWatch = createWatchRecorder();
     server.watch({ key: bytes('k'), startRevision: 2 }, caller(), compactedWatch.sink);
     await cluster.waitUntil(() => compactedWatch.cancelReason !== '');
     t.equal(compactedWatch.cancelReason, '4 etcdserver: mvcc: required revision has been compacted');
@@ -295,7 +295,7 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
     for await (const chunk of chunks) snapshotChunks.push(chunk);
     // The gateway appends a hash for etcdctl.
     const database = Buffer.concat(snapshotChunks);
-    const saved = Buffer.concat([database, createHash('sha256').update(database).digest()]);
+    const snapshotBytes = Buffer.concat([database, createHash('sha256').update(database).digest()]);
 
     const newMemberNames = ['x', 'y', 'z'];
     const initialCluster = Object.fromEntries(newMemberNames.map((host) => [host, { host, port: 2380 }]));
@@ -304,13 +304,13 @@ t.test('all members have the same hash, and a snapshot can be restored into a ne
       for (const name of newMemberNames) {
         const world = restoredCluster.simulation.world(name);
         const { log } = silentTelemetry(world, 'etcd-raft', name);
-        await world.disk.writeFileAtomic('/saved', saved);
+        await world.disk.writeFileAtomic('/saved', snapshotBytes);
         const options = { snapshotPath: '/saved', dataDirectory: '/data', name, initialCluster, log };
         const { revision, foreignPasswords } = await restoreSnapshot(world, options);
         t.equal(revision, header.revision);
         t.strictSame(foreignPasswords, []);
         await t.rejects(restoreSnapshot(world, options), /has a member in it already/);
-        await world.disk.writeFileAtomic('/cut', saved.subarray(0, 400));
+        await world.disk.writeFileAtomic('/cut', snapshotBytes.subarray(0, 400));
         const truncatedOptions = { ...options, snapshotPath: '/cut', dataDirectory: '/other' };
         await t.rejects(restoreSnapshot(world, truncatedOptions), /no whole snapshot/);
       }
@@ -335,8 +335,8 @@ t.test('old history is compacted automatically, by age or number of revisions', 
     { mode: 'periodic', retentionMs: 10_000 },
     { mode: 'revision', retention: 5 },
   ]) {
-    const slow = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 1_000 };
-    const cluster = await startCluster(10, { autoCompaction, ...slow });
+    const slowTimings = { electionTimeoutMs: 5_000, heartbeatIntervalMs: 1_000 };
+    const cluster = await startCluster(10, { autoCompaction, ...slowTimings });
     await cluster.run(async () => {
       for (let i = 0; i < 20; i += 1) await cluster.leader().txn(txnOf(put('k', `${i}`)), caller());
       t.equal((await cluster.leader().status(caller())).compactRevision, 0);
@@ -363,16 +363,16 @@ t.test("a client finds the leader from the members' responses", async (t) => {
     });
     t.strictSame((await store.leaseLeases()).ids, [id]);
     const watch = store.watch({ key: bytes('leased'), startRevision: header.revision });
-    const types: string[] = [];
+    const eventTypes: string[] = [];
     const watchLoop = (async () => {
       for await (const { events } of watch) {
-        types.push(...events.map(({ type }) => type));
-        if (types.length === 2) break;
+        eventTypes.push(...events.map(({ type }) => type));
+        if (eventTypes.length === 2) break;
       }
     })();
     await store.leaseRevoke(id);
     await watchLoop;
-    t.strictSame(types, ['put', 'delete']);
+    t.strictSame(eventTypes, ['put', 'delete']);
     t.equal((await store.leaseKeepAlive(id)).ttl, 0);
     await store.compact(header.revision, { physical: true });
     await store.close();

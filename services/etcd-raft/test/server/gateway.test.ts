@@ -31,9 +31,9 @@ async function waitForCandidates(name: string, count: number): Promise<void> {
 t.test('a lock has one holder, and passes to the next client on unlock or loss of the lease', async (t) => {
   const events: string[] = [];
   const name = bytes('mutex');
-  const acquireLock = async (who: string, leaseId: bigint) => {
+  const acquireLock = async (clientName: string, leaseId: bigint) => {
     const { key } = await member.request(lockMethods.lock, { name, lease: leaseId });
-    events.push(`${who} has it`);
+    events.push(`${clientName} has it`);
     return key;
   };
   const [leaseOfA, leaseOfB] = [await grantLease(), await grantLease()];
@@ -123,7 +123,7 @@ t.test('integers above 2^53 are handled, and unknown enum values are rejected', 
   await member.server.txn(txnOf(put('number', '1')), caller());
   const { range } = etcdServices.kvMethods;
   const key = etcdMessages.rangeRequest.encode({ key: bytes('number') });
-  const search = (body: Buffer) =>
+  const sendRawRange = (body: Buffer) =>
     member.request({ ...range, request: { ...range.request, encode: () => body } }, {});
   for (const [name, fields, expected] of [
     ['limit', { 3: int64Max }, { kvs: { length: 1 } }],
@@ -133,7 +133,7 @@ t.test('integers above 2^53 are handled, and unknown enum values are rejected', 
     ['sort_order', { 5: 9n }, /INVALID_ARGUMENT: etcdserver: invalid sort option/],
     ['sort_target', { 6: 9n }, /INVALID_ARGUMENT: etcdserver: invalid sort option/],
   ] as const) {
-    const response = search(Buffer.concat([key, encodeInt64Fields(fields)]));
+    const response = sendRawRange(Buffer.concat([key, encodeInt64Fields(fields)]));
     if (expected instanceof RegExp) await t.rejects(response, { message: expected }, name);
     else t.match(await response, expected, name);
   }

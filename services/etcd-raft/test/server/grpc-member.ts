@@ -37,7 +37,7 @@ export async function startGrpcMember(
 ): Promise<GrpcMember> {
   const world = createRealWorld({ host: 'gateway-test' });
   const telemetry = silentTelemetry(world, 'etcd-raft', 'gateway-test');
-  const tlsOf = async (commonName: string, organizations: readonly string[]) => {
+  const issueCertificate = async (commonName: string, organizations: readonly string[]) => {
     const name = commonName.replaceAll(':', '-');
     await ensurePki(world, directory, [{ name, commonName, organizations, hosts: ['localhost'] }]);
     const pathOf = (fileName: string) => `${directory}/${fileName}`;
@@ -47,7 +47,7 @@ export async function startGrpcMember(
       keyFile: pathOf(`${name}.key`),
     });
   };
-  const tls = await tlsOf('etcd', ['kubelab:operators']);
+  const tls = await issueCertificate('etcd', ['kubelab:operators']);
   const { server, close } = openSoloServer(world, telemetry);
   const address = { host: 'localhost', port: 0 };
   const { maxRequestBytes } = serverDefaults;
@@ -57,15 +57,15 @@ export async function startGrpcMember(
     const [ca, key, certificate] = [clientTls.caPem, clientTls.keyPem, clientTls.certPem].map((pem) =>
       Buffer.from(pem),
     );
-    const secured = credentials.createSsl(ca, key, certificate);
-    const client = new Client(`localhost:${gateway.address.port}`, secured);
+    const tlsCredentials = credentials.createSsl(ca, key, certificate);
+    const client = new Client(`localhost:${gateway.address.port}`, tlsCredentials);
     clients.push(client);
     return wrapClient(client);
   };
   return {
     server,
     ...connect(tls),
-    connectAs: async (commonName, ...organizations) => connect(await tlsOf(commonName, organizations)),
+    connectAs: async (commonName, ...organizations) => connect(await issueCertificate(commonName, organizations)),
     close: async () => {
       for (const client of clients) client.close();
       await gateway.close();

@@ -7,7 +7,7 @@ import { createLinks, dialWire, noBytes } from '@kubelab/wire';
 import t from 'tap';
 import { backupMethods } from '../../src/backup/contract.js';
 import { MemberFolder } from '../../src/backup/member-folder.js';
-import { withHash } from '../../src/bolt/with-hash.js';
+import { appendHash } from '../../src/bolt/with-hash.js';
 import { bytes, caller, EtcdCluster, readValue, put, tlsOf, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];
@@ -37,7 +37,7 @@ function folderOf(cluster: EtcdCluster, name: string): MemberFolder {
 
 async function stageEverywhere(cluster: EtcdCluster, id: string): Promise<void> {
   for (const name of memberNames)
-    await folderOf(cluster, name).stage(id, withHash((await cluster.leader().snapshot(caller())).chunks));
+    await folderOf(cluster, name).stage(id, appendHash((await cluster.leader().snapshot(caller())).chunks));
 }
 
 t.test('a copy that was corrupted in transit is refused before the old data is removed', async (t) => {
@@ -45,7 +45,7 @@ t.test('a copy that was corrupted in transit is refused before the old data is r
   await cluster.run(async () => {
     await startWithData(cluster);
     async function* corruptedChunks() {
-      for await (const chunk of withHash((await cluster.leader().snapshot(caller())).chunks))
+      for await (const chunk of appendHash((await cluster.leader().snapshot(caller())).chunks))
         yield chunk.fill(255, 0, 1);
     }
     await t.rejects(folderOf(cluster, 'a').stage('id', corruptedChunks()), /the copy of the backup is damaged/);

@@ -28,7 +28,7 @@ async function recoverTwiceAfter(snapshot: { index: number; term: number }): Pro
   const { log } = silentTelemetry(world, 'test', 'a');
   const snapshots = new SnapshotStore(world.disk, '/snapshots', log);
   const results: RecoveredState[] = [];
-  const work = async () => {
+  const crashAndRecover = async () => {
     const { wal } = await Wal.open(world.disk, '/wal', log);
     const entry = { term: 1, type: 'normal', data: Buffer.from('x'), headBytes: 0 } as const;
     await wal.append({
@@ -47,7 +47,7 @@ async function recoverTwiceAfter(snapshot: { index: number; term: number }): Pro
     }
   };
   let isDone = false;
-  const completion = work().finally(() => {
+  const completion = crashAndRecover().finally(() => {
     isDone = true;
   });
   await simulation.run({ untilMs: 60_000, until: () => isDone });

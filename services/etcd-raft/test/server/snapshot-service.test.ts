@@ -13,12 +13,12 @@ t.test("snapshot chunks are not overwritten while they wait in the stream's send
     for (const letter of 'abcdefgh')
       await cluster.leader().txn(txnOf(put(letter, letter.repeat(200_000))), caller());
     const stream: Partial<WireStream> = {
-      writable: async () => undefined,
+      waitUntilWritable: async () => undefined,
       send: ({ payload }: { payload: Uint8Array }) => queuedChunks.push(payload) > 0,
     };
-    const serve = snapshotService(cluster.leader()).stream?.[backupMethods.snapshot];
+    const serveSnapshot = snapshotService(cluster.leader()).stream?.[backupMethods.snapshot];
     const { identity: peer, signal } = caller();
-    await serve?.(stream as WireStream, { head: {}, payload: noBytes }, { peer, signal } as RequestContext);
+    await serveSnapshot?.(stream as WireStream, { head: {}, payload: noBytes }, { peer, signal } as RequestContext);
   });
   // The last 32 bytes of a snapshot are the SHA-256 hash of the rest.
   const snapshotBytes = Buffer.concat(queuedChunks);

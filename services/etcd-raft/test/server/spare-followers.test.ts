@@ -29,25 +29,25 @@ const heartbeatMessage = (to: string, round: number): RaftMessage => ({
  */
 function setUp() {
   const simulation = createSimulation({ seed: 1 });
-  const sent: string[] = [];
+  const sentMessages: string[] = [];
   const send = (message: RaftMessage) => {
     const description =
       message.type === 'appendEntries'
         ? `entries ${message.entries.map(({ index }) => index).join()} after ${message.prevIndex}, commit ${message.commit}`
         : `${message.type}${message.type === 'heartbeat' ? ` ${message.round}` : ''}`;
-    sent.push(`${message.to}: ${description} at ${Math.round(simulation.nowMs)}`);
+    sentMessages.push(`${message.to}: ${description} at ${Math.round(simulation.nowMs)}`);
   };
-  const spares = new SpareFollowers(simulation.world('a'), { send }, (member) => member === 'c');
+  const batcher = new SpareFollowers(simulation.world('a'), { send }, (member) => member === 'c');
   const collectSentUntil = async (untilMs: number) => {
     await simulation.run({ untilMs });
-    return sent.splice(0);
+    return sentMessages.splice(0);
   };
-  return { spares, collectSentUntil };
+  return { batcher, collectSentUntil };
 }
 
 t.test('a single write is sent to all followers immediately', async (t) => {
-  const { spares, collectSentUntil } = setUp();
-  for (const to of ['b', 'c']) spares.send(appendMessage(to, 1));
+  const { batcher, collectSentUntil } = setUp();
+  for (const to of ['b', 'c']) batcher.send(appendMessage(to, 1));
   t.strictSame(await collectSentUntil(1), [
     'b: entries 1 after 0, commit 0 at 0',
     'c: entries 1 after 0, commit 0 at 0',
@@ -55,9 +55,9 @@ t.test('a single write is sent to all followers immediately', async (t) => {
 });
 
 t.test('a spare follower gets a burst of writes as one batch after 2 ms', async (t) => {
-  const { spares, collectSentUntil } = setUp();
-  for (const index of [1, 2, 3, 4]) spares.send(appendMessage('c', index));
-  spares.send(appendMessage('b', 4));
+  const { batcher, collectSentUntil } = setUp();
+  for (const index of [1, 2, 3, 4]) batcher.send(appendMessage('c', index));
+  batcher.send(appendMessage('b', 4));
   t.strictSame(await collectSentUntil(1), [
     'c: entries 1 after 0, commit 0 at 0',
     'b: entries 4 after 3, commit 3 at 0',
@@ -66,10 +66,10 @@ t.test('a spare follower gets a burst of writes as one batch after 2 ms', async 
 });
 
 t.test('consecutive delayed heartbeats are merged, and keep their order relative to entries', async (t) => {
-  const { spares, collectSentUntil } = setUp();
-  for (const round of [1, 2, 3]) spares.send(heartbeatMessage('c', round));
-  spares.send(appendMessage('c', 1));
-  for (const round of [4, 5]) spares.send(heartbeatMessage('c', round));
+  const { batcher, collectSentUntil } = setUp();
+  for (const round of [1, 2, 3]) batcher.send(heartbeatMessage('c', round));
+  batcher.send(appendMessage('c', 1));
+  for (const round of [4, 5]) batcher.send(heartbeatMessage('c', round));
   t.strictSame(await collectSentUntil(10), [
     'c: heartbeat 1 at 0',
     'c: heartbeat 3 at 2',
@@ -79,11 +79,11 @@ t.test('consecutive delayed heartbeats are merged, and keep their order relative
 });
 
 t.test('urgent messages stay in order, and large messages are sent without delay', async (t) => {
-  const { spares, collectSentUntil } = setUp();
-  spares.send(appendMessage('c', 1));
-  spares.send(appendMessage('c', 2));
-  spares.send({ from: 'a', to: 'c', term: 1, type: 'timeoutNow' });
-  spares.send(appendMessage('c', 3, 100_000));
+  const { batcher, collectSentUntil } = setUp();
+  batcher.send(appendMessage('c', 1));
+  batcher.send(appendMessage('c', 2));
+  batcher.send({ from: 'a', to: 'c', term: 1, type: 'timeoutNow' });
+  batcher.send(appendMessage('c', 3, 100_000));
   t.strictSame(await collectSentUntil(10), [
     'c: entries 1 after 0, commit 0 at 0',
     'c: entries 2 after 1, commit 1 at 0',

@@ -8,7 +8,7 @@ import { Tokens, tokenTtlMs } from '../../src/state/tokens.js';
 const key = (text: string) => new Uint8Array(Buffer.from(text));
 const tokenKey = new Uint8Array(32).fill(7);
 
-function stores(): { readonly auth: AuthStore; readonly reopen: () => AuthStore } {
+function createAuthStore(): { readonly auth: AuthStore; readonly reopen: () => AuthStore } {
   const meta = new MetaMap();
   const open = () => {
     const auth = new AuthStore(() => meta);
@@ -28,7 +28,7 @@ function addRoot(auth: AuthStore): void {
 }
 
 t.test('authentication needs a root user with the role root', async (t) => {
-  const { auth } = stores();
+  const { auth } = createAuthStore();
   t.equal(auth.apply({ type: 'enable', tokenKey })?.message, 'etcdserver: root user does not exist');
   auth.apply({ type: 'userAdd', user: 'root', passwordHash: '' });
   t.equal(auth.apply({ type: 'enable', tokenKey })?.message, 'etcdserver: root user does not have root role');
@@ -44,7 +44,7 @@ t.test('authentication needs a root user with the role root', async (t) => {
 });
 
 t.test("invalid requests are refused with etcd's error messages, and change nothing", async (t) => {
-  const { auth } = stores();
+  const { auth } = createAuthStore();
   auth.apply({ type: 'userAdd', user: 'a', passwordHash: '' });
   auth.apply({ type: 'roleAdd', role: 'r' });
   const { revision } = auth;
@@ -73,7 +73,7 @@ t.test("invalid requests are refused with etcd's error messages, and change noth
 });
 
 t.test('permissions apply to the granted ranges until they are revoked, also after a restart', async (t) => {
-  const { auth, reopen } = stores();
+  const { auth, reopen } = createAuthStore();
   addRoot(auth);
   auth.apply({ type: 'roleAdd', role: 'app' });
   const permission = { type: 'readWrite', key: key('app/'), rangeEnd: key('app0') } as const;
@@ -122,7 +122,7 @@ t.test('permissions apply to the granted ranges until they are revoked, also aft
     'permissionDenied',
   );
   auth.apply({ type: 'roleDelete', role: 'app' });
-  t.strictSame(auth.user('alice')?.roles, []);
+  t.strictSame(auth.getUser('alice')?.roles, []);
 });
 
 t.test('adjacent permission ranges cover a request that spans both; ranges with a gap do not', async (t) => {
@@ -137,7 +137,7 @@ t.test('adjacent permission ranges cover a request that spans both; ranges with 
 });
 
 t.test('a token identifies its user at any member until it expires or is revoked', async (t) => {
-  const { auth, reopen } = stores();
+  const { auth, reopen } = createAuthStore();
   addRoot(auth);
   auth.apply({ type: 'userAdd', user: 'älice.x', passwordHash: 'one' });
   auth.apply({ type: 'enable', tokenKey });
@@ -162,19 +162,19 @@ t.test('a token identifies its user at any member until it expires or is revoked
 });
 
 t.test("each use extends a token's lifetime, even while many other tokens are issued", async (t) => {
-  const { auth } = stores();
+  const { auth } = createAuthStore();
   addRoot(auth);
   auth.apply({ type: 'enable', tokenKey });
   const tokens = new Tokens(auth);
-  const [used, unused] = [tokens.issue('root', 0), tokens.issue('root', 1)];
+  const [activeToken, idleToken] = [tokens.issue('root', 0), tokens.issue('root', 1)];
   const useIntervalMs = tokenTtlMs - 1_000;
-  t.equal(tokens.verify(unused, 1), 'root');
+  t.equal(tokens.verify(idleToken, 1), 'root');
   for (let nowMs = 0; nowMs < 4 * tokenTtlMs; nowMs += useIntervalMs) {
     for (let index = 0; index < 600; index += 1) tokens.verify(tokens.issue('root', nowMs + index), nowMs);
-    t.equal(tokens.verify(used, nowMs), 'root');
+    t.equal(tokens.verify(activeToken, nowMs), 'root');
   }
-  t.equal(tokens.verify(unused, 2 * tokenTtlMs), undefined);
-  t.equal(tokens.verify(used, 6 * tokenTtlMs), undefined);
+  t.equal(tokens.verify(idleToken, 2 * tokenTtlMs), undefined);
+  t.equal(tokens.verify(activeToken, 6 * tokenTtlMs), undefined);
 });
 
 t.test('a password matches only its own hash, and a missing hash matches nothing', async (t) => {

@@ -82,7 +82,7 @@ t.test('leases expire in order, a limited number at a time, also after renewals'
   for (let renewal = 0; renewal < 50; renewal += 1) lessor.renew(5n, 1_000);
   const seenIds = new Set<bigint>();
   let lastExpiryMs = 0;
-  for (let turn = 0; turn < 4; turn += 1) {
+  for (let batch = 0; batch < 4; batch += 1) {
     const expiredIds = lessor.takeExpired(100_000);
     t.ok(expiredIds.length <= leaseLimits.revokesMax);
     for (const id of expiredIds) {

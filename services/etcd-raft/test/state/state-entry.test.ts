@@ -65,8 +65,8 @@ t.test('an entry of an unknown type, or an incomplete one, is refused', async (t
   const [origin] = origins;
   if (origin === undefined) return;
   for (const command of commands.slice(1)) {
-    const whole = encodeEntry(command, origin);
-    t.throws(() => decodeEntry(whole.subarray(0, whole.byteLength - 1)), decodeError);
-    t.throws(() => decodeEntry(Buffer.concat([whole, bytes('x')])), decodeError);
+    const encodedEntry = encodeEntry(command, origin);
+    t.throws(() => decodeEntry(encodedEntry.subarray(0, encodedEntry.byteLength - 1)), decodeError);
+    t.throws(() => decodeEntry(Buffer.concat([encodedEntry, bytes('x')])), decodeError);
   }
 });

@@ -42,7 +42,7 @@ function randomCommands(seed: number, count: number): readonly Command[] {
     return state % max;
   };
   const randomKey = () => bytes(`k${randomInt(12)}`);
-  const txn = (): TxnRequest => ({
+  const randomTxn = (): TxnRequest => ({
     compare: [{ key: randomKey(), target: 'version', result: 'greater', number: randomInt(3) }],
     success: [{ type: 'put', key: randomKey(), value: bytes(`${randomInt(1_000)}`), lease: BigInt(randomInt(4)) }],
     failure:
@@ -81,7 +81,7 @@ function randomCommands(seed: number, count: number): readonly Command[] {
           clientUrls: [`https://n${offset}:2`],
         };
       default:
-        return { type: 'txn', request: encodeTxn(txn()) };
+        return { type: 'txn', request: encodeTxn(randomTxn()) };
     }
   };
   return Array.from({ length: count }, (_, offset) => randomCommand(offset));
@@ -102,9 +102,9 @@ function applyAll(state: StoreState, commands: readonly Command[], firstIndex: n
 t.test('the same entries give the same state, whatever the batch sizes and snapshot restores', async (t) => {
   for (let seed = 1; seed <= 12; seed += 1) {
     const commands = randomCommands(seed * 7_919, 300);
-    const uninterrupted = openState();
-    bootstrap(uninterrupted);
-    applyAll(uninterrupted, commands, 2, 300);
+    const referenceState = openState();
+    bootstrap(referenceState);
+    applyAll(referenceState, commands, 2, 300);
     const snapshotSource = openState();
     bootstrap(snapshotSource);
     applyAll(snapshotSource, commands.slice(0, 150), 2, 7);
@@ -117,9 +117,9 @@ t.test('the same entries give the same state, whatever the batch sizes and snaps
     t.equal(restoredState.fingerprint(), snapshotSource.fingerprint());
     t.strictSame(restoredState.members.configuration, configuration);
     applyAll(restoredState, commands.slice(150), 152, 3);
-    t.equal(restoredState.fingerprint(), uninterrupted.fingerprint());
-    for (const id of uninterrupted.lessor.ids())
-      t.strictSame(restoredState.lessor.keys(id), uninterrupted.lessor.keys(id));
+    t.equal(restoredState.fingerprint(), referenceState.fingerprint());
+    for (const id of referenceState.lessor.ids())
+      t.strictSame(restoredState.lessor.keys(id), referenceState.lessor.keys(id));
   }
 });
 

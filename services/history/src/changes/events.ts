@@ -29,9 +29,9 @@ export async function listEvents(log: ChangeLog, { fields, reader, signal }: Que
     if (!isEvent(change) || change.type === 'deleted') continue;
     if ((namespace ?? change.namespace) !== change.namespace) continue;
     const record = parseFullRecord(storedChange);
-    const subject = involvedObjectOf(record);
+    const involvedObject = involvedObjectOf(record);
     if (
-      Object.entries(objectFilter).some(([field, value]) => value !== undefined && subject[field] !== value)
+      Object.entries(objectFilter).some(([field, value]) => value !== undefined && involvedObject[field] !== value)
     )
       continue;
     if (!(await isVisible(change))) continue;

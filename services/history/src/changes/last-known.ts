@@ -33,7 +33,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
   let contactLostAtMs = 0;
   const sourceWatch = sources.runForEach(async (source) => {
     if (!isApiserver(source)) return;
-    const stop = source.onConnectionChange((event) => {
+    const unsubscribe = source.onConnectionChange((event) => {
       if (event === 'refused') return;
       // Contact with the apiserver was lost, so its last writes may not have been recorded. Take new
       // snapshots.
@@ -41,7 +41,7 @@ export function recordLastKnown(context: RecorderContext, api: ApiTransport, cha
       contactLostAtMs = Math.max(contactLostAtMs, lastContactAtMs(event === 'silent' ? limits.silenceMaxMs : 0));
     });
     await waitForAbort(source.stopSignal);
-    stop();
+    unsubscribe();
   });
   const backgroundTasks = Promise.all([sourceWatch, snapshots.run()]);
   return {

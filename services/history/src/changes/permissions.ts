@@ -26,7 +26,7 @@ export async function createAccessCheck(
     if (name === undefined) await reader.require(listPermission({ group, resource, namespace }));
     else await requireObjectAccess(reader, { group, resource, namespace, name });
   }
-  const verdicts = new Map<string, boolean>();
+  const allowedByCollection = new Map<string, boolean>();
   let checkedCount = 0;
   const isAllowed = async (location: ObjectLocation) => {
     if (await reader.isAllowed(listPermission({ ...location, namespace: '' }))) return true;
@@ -38,9 +38,9 @@ export async function createAccessCheck(
   };
   return async (location) => {
     const key = `${location.group}/${location.resource}/${location.namespace}`;
-    const verdict = verdicts.get(key) ?? (await isAllowed(location));
-    verdicts.set(key, verdict);
-    return verdict;
+    const hasAccess = allowedByCollection.get(key) ?? (await isAllowed(location));
+    allowedByCollection.set(key, hasAccess);
+    return hasAccess;
   };
 }
 

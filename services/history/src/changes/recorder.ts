@@ -23,8 +23,8 @@ export async function recordChanges({
   folder,
   gaps,
 }: RecorderContext): Promise<Recorder & { readonly changes: ChangeLog }> {
-  const openLog = async <Head extends TaggedHead>(name: string, share: number) =>
-    new TaggedLog(world, await folder.openLog<Head>(name, share));
+  const openLog = async <Head extends TaggedHead>(name: string, diskShare: number) =>
+    new TaggedLog(world, await folder.openLog<Head>(name, diskShare));
   const changes = new ChangeLog(await openLog<ChangeHead>('changes', changesDiskShare));
   const spans = new SpanLog({
     notable: await openLog<SpanHead>('spans', notableSpansDiskShare),

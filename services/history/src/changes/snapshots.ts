@@ -118,9 +118,9 @@ export class Snapshots {
     const { position } = this.#changes.log;
     const pages: Uint8Array[] = [];
     let bytes = 0;
-    let token: string | undefined;
+    let continueToken: string | undefined;
     for (;;) {
-      const { apiVersion, metadata, items } = await this.#fetchPage(kind, token);
+      const { apiVersion, metadata, items } = await this.#fetchPage(kind, continueToken);
       const lines = items.map((item) =>
         withoutCredentials(kind, JSON.stringify(withoutFieldSets({ ...item, apiVersion, kind: kind.kind }))),
       );
@@ -128,17 +128,17 @@ export class Snapshots {
       const page = new Uint8Array(deflateRawSync(lines.join('\n')));
       pages.push(page);
       bytes += page.length;
-      token = metadata.continue;
-      if (token && bytes < snapshotBytesMax) continue;
-      return { revision: Number(metadata.resourceVersion), position, pages, isTruncated: Boolean(token) };
+      continueToken = metadata.continue;
+      if (continueToken && bytes < snapshotBytesMax) continue;
+      return { revision: Number(metadata.resourceVersion), position, pages, isTruncated: Boolean(continueToken) };
     }
   }
 
-  async #fetchPage(kind: KindInfo, token: string | undefined): Promise<Page> {
+  async #fetchPage(kind: KindInfo, continueToken: string | undefined): Promise<Page> {
     const response = await this.#api.request({
       method: 'GET',
       path: objectPath(kind),
-      query: { limit: `${pageSize}`, continue: token },
+      query: { limit: `${pageSize}`, continue: continueToken },
       signal: this.#context.stopping,
     });
     const text = Buffer.from(response.body).toString();

@@ -6,7 +6,7 @@ import type { SpanRecord } from '@kubelab/telemetry';
 import type { Batch, LaneSink } from '../recorder.js';
 import type { Cursor } from '../storage/block.js';
 import { splitLines, type TaggedHead, type TaggedLog, tagHashes } from './tagged-log.js';
-import { summariesOf } from './trace-summary.js';
+import { summarizeTraces } from './trace-summary.js';
 
 /** The number of traces that are remembered as notable. */
 const notableTracesMax = 4_096;
@@ -31,7 +31,7 @@ export class SpanLog implements LaneSink {
   readonly notable: TaggedLog<SpanHead>;
   readonly routine: TaggedLog<SpanHead>;
   readonly #notableIds = new Set<string>();
-  #undecided: readonly SpanLine[] = [];
+  #undecidedLines: readonly SpanLine[] = [];
 
   constructor(logs: Readonly<Record<'notable' | 'routine', TaggedLog<SpanHead>>>) {
     this.notable = logs.notable;
@@ -49,10 +49,10 @@ export class SpanLog implements LaneSink {
     const lines = splitLines(body).map((text): SpanLine => ({ span: JSON.parse(text), text }));
     for (const { span } of lines) if (isNotable(span)) this.#markNotable(span.traceId);
     const isInNotableTrace = ({ span }: SpanLine) => this.#notableIds.has(span.traceId);
-    const notableLines = [...this.#undecided, ...lines].filter(isInNotableTrace);
+    const notableLines = [...this.#undecidedLines, ...lines].filter(isInNotableTrace);
     const routineLines = lines.filter((line) => !isInNotableTrace(line));
-    this.#undecided = trimToByteLimit([
-      ...this.#undecided.filter((line) => !isInNotableTrace(line)),
+    this.#undecidedLines = trimToByteLimit([
+      ...this.#undecidedLines.filter((line) => !isInNotableTrace(line)),
       ...routineLines.map(copyLine),
     ]);
     // Store the source's cursor only with the last write, so that the source resends the batch after a crash
@@ -96,7 +96,7 @@ function trimToByteLimit(lines: readonly SpanLine[]): readonly SpanLine[] {
 
 async function appendBlock(log: TaggedLog<SpanHead>, lines: readonly SpanLine[], cursor: Cursor | undefined) {
   if (lines.length === 0) return;
-  const traces = summariesOf(lines.map(({ span }) => span));
+  const traces = summarizeTraces(lines.map(({ span }) => span));
   const head: SpanHead = {
     fromMs: Math.min(...traces.map(({ startMs }) => startMs)),
     toMs: Math.max(...traces.map(({ lastMs }) => lastMs)),

@@ -5,7 +5,7 @@ import type { Period, Segment, SegmentLog } from '../storage/segment-log.js';
 import { hashTag, TagFilter } from './tag-filter.js';
 
 /** A search lets other work run after this long. */
-const turnMs = 10;
+const yieldAfterMs = 10;
 
 export interface TaggedHead extends BlockHead {
   /** The hashes of the block's tags: search terms such as the object names or trace ids in its lines. */
@@ -92,7 +92,7 @@ export class TaggedLog<Head extends TaggedHead = TaggedHead> {
       for (const block of blocks.reverse()) {
         if (!isInPeriod(block.head) || !matchesTags(block.head)) continue;
         yield block;
-        if (clock.monotonicMs() - yieldedAtMs < turnMs) continue;
+        if (clock.monotonicMs() - yieldedAtMs < yieldAfterMs) continue;
         await timers.sleep(0, signal);
         yieldedAtMs = clock.monotonicMs();
       }

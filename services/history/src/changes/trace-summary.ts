@@ -12,13 +12,13 @@ const conflictPattern = /^(a condition did not hold|Operation cannot be fulfille
 const subjectAttributes = ['k8s.object', 'url.path', 'k8s.pod.name', 'kubelab.store.key'];
 
 /** Returns a summary for each trace that the spans belong to. */
-export function summariesOf(spans: readonly SpanRecord[]): TraceSummary[] {
+export function summarizeTraces(spans: readonly SpanRecord[]): TraceSummary[] {
   const summaries = new Map<string, TraceSummary>();
-  for (const span of spans) addSummary(summaries, summaryOf(span));
+  for (const span of spans) addSummary(summaries, summarizeSpan(span));
   return [...summaries.values()];
 }
 
-function summaryOf(span: SpanRecord): TraceSummary {
+function summarizeSpan(span: SpanRecord): TraceSummary {
   const { traceId, startMs, endMs, instance, name, attributes } = span;
   const readAttribute = (attribute: string) => String(attributes[attribute] ?? '');
   const about = subjectAttributes.map(readAttribute).find((value) => value !== '') ?? '';
@@ -95,7 +95,7 @@ function primaryRequest(a: TraceRequest | undefined, b: TraceRequest | undefined
  * Returns a filter that matches the summaries containing every word of `search`. A word can also name an
  * object as in kubectl, such as `deploy/web`.
  */
-export function traceFilter(search: string, onlyFailed: boolean): (trace: TraceSummary) => boolean {
+export function createTraceFilter(search: string, onlyFailed: boolean): (trace: TraceSummary) => boolean {
   const words = search
     .toLowerCase()
     .split(/\s+/)

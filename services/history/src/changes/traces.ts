@@ -10,7 +10,7 @@ import { readLimit, readStrings } from './fields.js';
 import { LatestItems } from './latest.js';
 import type { SpanHead, SpanLog } from './span-log.js';
 import { linesOf, type TaggedLog } from './tagged-log.js';
-import { addSummary, traceFilter } from './trace-summary.js';
+import { addSummary, createTraceFilter } from './trace-summary.js';
 
 const tracesMax = 300;
 const traceIdsMax = 200;
@@ -40,7 +40,7 @@ export async function listTraces(log: SpanLog, query: Query): Promise<TraceList>
  */
 async function findSummaries(log: TaggedLog<SpanHead>, { fields, signal }: Query, limit: number) {
   const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(fields);
-  const matchesSearch = traceFilter(readString(fields, 'search') ?? '', fields.failed === true);
+  const matchesSearch = createTraceFilter(readString(fields, 'search') ?? '', fields.failed === true);
   const matchesQuery = (trace: TraceSummary) =>
     trace.startMs >= sinceMs && trace.startMs <= untilMs && matchesSearch(trace);
   const summaries = new Map<string, TraceSummary>();

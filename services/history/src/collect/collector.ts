@@ -40,7 +40,7 @@ export async function collectJournal(
     const stream = client.openStream(journalMethod, { head: { cursors }, payload: noBytes }, options);
     let pauseMs = retryMs;
     try {
-      await store(dependencies, name, stream);
+      await storeBatches(dependencies, name, stream);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       if (error.code === 'unavailable') pauseMs = reconnectMs;
@@ -53,12 +53,12 @@ export async function collectJournal(
  * Stores the batches of one stream. Fails the stream if a disk write fails; the component then resends the
  * batch, if it is still buffered.
  */
-async function store(
+async function storeBatches(
   { folder, gaps, sinks, progress }: CollectorDependencies,
   source: string,
   stream: WireStream,
 ) {
-  const unacknowledged = new Map<Lane, number>();
+  const unackedBytes = new Map<Lane, number>();
   let run: number | undefined;
   for await (const { head, payload } of stream) {
     // The first message has no records. It identifies the component's current run.
@@ -80,8 +80,8 @@ async function store(
     progress.markIdle(source);
     if (!isStored) return stream.fail(new WireError('resourceExhausted', 'the history cannot be written'));
     progress.reportStored(lane, fromMs);
-    const bytes = (unacknowledged.get(lane) ?? 0) + payload.length;
-    unacknowledged.set(lane, bytes < acknowledgeBytes ? bytes : 0);
+    const bytes = (unackedBytes.get(lane) ?? 0) + payload.length;
+    unackedBytes.set(lane, bytes < acknowledgeBytes ? bytes : 0);
     if (bytes >= acknowledgeBytes) stream.send({ head: { lane, last }, payload: noBytes });
   }
 }

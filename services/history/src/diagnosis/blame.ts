@@ -69,11 +69,11 @@ export function markCircumstantial(
 export function mentionsChange(output: string, { field, new: value = '' }: FieldChange): boolean {
   const [, variable, key] = /\.env\[([^\]]+)\]|^data\.(.+)/.exec(field) ?? [];
   const text = value.startsWith('"') ? value.slice(1, -1) : '';
-  const wordsOf = (line: string) => ` ${line.replace(/\W+/g, ' ').trim()} `;
+  const normalizeWords = (line: string) => ` ${line.replace(/\W+/g, ' ').trim()} `;
   // Such values occur in many log lines by chance.
   const isCommon = text.length < 3 || /^(true|false|debug|info|warn|warning|error|fatal)$/i.test(text);
   return [variable, key, isCommon ? '' : text].some(
-    (part) => part && /\w/.test(part) && wordsOf(output).includes(wordsOf(part)),
+    (part) => part && /\w/.test(part) && normalizeWords(output).includes(normalizeWords(part)),
   );
 }
 

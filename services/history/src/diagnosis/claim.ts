@@ -2,7 +2,7 @@ import type { PersistentVolumeClaim, Pod } from '@kubelab/api';
 import { claimChainsOf, claimNamesOf, claimState } from '@kubelab/api/pod-claims';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { prependSymptom, createFinding, get, refOf, warningOf, worst } from './findings.js';
+import { prependSymptom, createFinding, get, refOf, latestWarning, mostSevere } from './findings.js';
 import { diagnoseMissing, referenceTo } from './missing.js';
 import { diagnoseRejectedClaim } from './rejected-creation.js';
 import { kubectlArgsOf } from './words.js';
@@ -51,7 +51,7 @@ async function diagnoseBinding(evidence: Evidence, claim: PersistentVolumeClaim)
   const classOrVolume = await get(evidence, kind, dependencyRef);
   if (dependencyRef.name !== '' && classOrVolume === undefined)
     return prependSymptom(ref, 'is not bound', await diagnoseMissing(evidence, dependencyRef, ref));
-  const warning = await warningOf(evidence, claim, /Failed|Mismatch/);
+  const warning = await latestWarning(evidence, claim, /Failed|Mismatch/);
   if (warning !== undefined || classOrVolume === undefined) {
     const reason = warning?.message ?? 'it has no StorageClass, and no available PersistentVolume matches';
     return createFinding(
@@ -110,5 +110,5 @@ export async function diagnoseClaims(
       });
     else if (isAwaited) findings.push(createFinding('waiting', ref, `is ${text}`));
   }
-  return worst(findings);
+  return mostSevere(findings);
 }

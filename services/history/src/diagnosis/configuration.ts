@@ -4,7 +4,7 @@ import type { Evidence, ObjectChange } from './contract.js';
 import { refOf } from './findings.js';
 import { configEditSuspects } from './settings.js';
 import { nameOf } from './words.js';
-import { sourceOf } from './workload-state.js';
+import { findSpecOwner } from './workload-state.js';
 
 const objectsMax = 20;
 
@@ -21,7 +21,7 @@ export async function findConfigChanges(
   for (const pod of pods) {
     const containers = [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])];
     const templateSuspect = {
-      ...refOf(await sourceOf(evidence, pod)),
+      ...refOf(await findSpecOwner(evidence, pod)),
       fields: /\]\.(env|args|command|configMap|secret)/,
     };
     for (const suspect of [

@@ -1,7 +1,7 @@
 import type { Probe } from '@kubelab/api';
 import { blame, markCircumstantial, type Suspect } from './blame.js';
 import type { Finding } from './contract.js';
-import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf, warningOf } from './findings.js';
+import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf, latestWarning } from './findings.js';
 import { checkListening } from './listening.js';
 import { diagnoseConfigError } from './missing.js';
 import { startupGraceMs } from './on-time.js';
@@ -14,7 +14,7 @@ import { controllerOf } from './workload-state.js';
  * A container counts as stable after it has been ready for this long. A container that crashes on startup can
  * be ready for a shorter time.
  */
-const steadyMs = 10_000;
+const stableReadyMs = 10_000;
 /** A ConfigMap or Secret is suspected if it changed at most this long before the container began to fail. */
 const configWindowMs = 300_000;
 const logLineLengthMax = 300;
@@ -34,8 +34,8 @@ export async function diagnoseContainer(context: ContainerCase): Promise<Finding
   if (reason.includes('Image')) return diagnoseImage(context);
   if (reason.startsWith('CreateContainer')) {
     const text = `cannot create its container ${container.name}`;
-    const settings = await diagnoseConfigError(evidence, message, source);
-    if (settings !== undefined) return prependSymptom(ref, text, settings);
+    const configFinding = await diagnoseConfigError(evidence, message, source);
+    if (configFinding !== undefined) return prependSymptom(ref, text, configFinding);
     const suspect = { ...source, fields: new RegExp(programFields), isInferred: true };
     return createFinding('broken', ref, `${text}: ${message}`, await blame(evidence, suspect));
   }
@@ -60,7 +60,7 @@ async function diagnoseImage(context: ContainerCase): Promise<Finding> {
   // The runtime's ErrImagePull message may not name the image, so read the name from the kubelet's Event.
   const event =
     reason === 'ErrImagePull' && volumes.length > 0
-      ? await warningOf(
+      ? await latestWarning(
           evidence,
           pod,
           /^Failed$/,
@@ -112,7 +112,7 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
     lastLogLine:
       output.length > logLineLengthMax ? `${output.slice(0, logLineLengthMax)}...` : output || undefined,
   });
-  const inferredSuspect = (fields: string, ruledOutAfterMs = steadyMs) => ({
+  const inferredSuspect = (fields: string, ruledOutAfterMs = stableReadyMs) => ({
     ...containerSuspect(context, fields),
     ruledOutAfterMs,
     isInferred: true,
@@ -134,7 +134,7 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
     const graceMs = (pod.spec?.terminationGracePeriodSeconds ?? 30) * 1_000;
     const suspect = inferredSuspect(
       `livenessProbe|startupProbe|ports|${programFields}`,
-      steadyMs + toleratedMs(container.livenessProbe) + graceMs,
+      stableReadyMs + probeFailureBudgetMs(container.livenessProbe) + graceMs,
     );
     const restartFinding = await failureFinding(`was restarted by the kubelet: ${warning.message}`, suspect);
     return explainProgramFailure(context, restartFinding, { output: `${warning.message} ${output}`, sinceMs });
@@ -149,10 +149,10 @@ async function diagnoseTermination(context: ContainerCase): Promise<Finding> {
   return explainProgramFailure(context, { ...exitFinding, remedy }, { output, sinceMs });
 }
 
-async function diagnoseInit(context: ContainerCase, startedMs: number): Promise<Finding> {
+async function diagnoseInit(context: ContainerCase, startedAtMs: number): Promise<Finding> {
   const { evidence, pod, container, status } = context;
   const text = `is waiting for its init container ${container.name} to finish`;
-  if (evidence.nowMs - startedMs <= startupGraceMs)
+  if (evidence.nowMs - startedAtMs <= startupGraceMs)
     return markExpected(createFinding('waiting', refOf(pod), text), status.restartCount === 0);
   const changes = await blame(evidence, {
     ...containerSuspect(context, programFields),
@@ -160,10 +160,10 @@ async function diagnoseInit(context: ContainerCase, startedMs: number): Promise<
     isInferred: true,
   });
   const waitingFinding = createFinding('waiting', refOf(pod), text, changes);
-  return explainProgramFailure(context, waitingFinding, { output: '', sinceMs: startedMs });
+  return explainProgramFailure(context, waitingFinding, { output: '', sinceMs: startedAtMs });
 }
 
-async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise<Finding> {
+async function diagnoseProbe(context: ContainerCase, startedAtMs: number): Promise<Finding> {
   const { evidence, pod, container, status } = context;
   const ref = refOf(pod);
   const isStarting = status.started === false && container.startupProbe !== undefined;
@@ -172,16 +172,16 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
   const firstPeriodMs = (initialDelaySeconds + periodSeconds) * 1_000;
   const readyUntilMs = timeOf(conditionOf(pod, 'ContainersReady')?.lastTransitionTime);
   // Both times are rounded down to seconds.
-  const isFirstStart = status.restartCount === 0 && !(readyUntilMs > startedMs + 1_000);
+  const isFirstStart = status.restartCount === 0 && !(readyUntilMs > startedAtMs + 1_000);
   if (warning === undefined) {
-    const isOnTime = isStarting || evidence.nowMs - startedMs <= firstPeriodMs + startupGraceMs;
+    const isOnTime = isStarting || evidence.nowMs - startedAtMs <= firstPeriodMs + startupGraceMs;
     const waitingFinding = markExpected(
       createFinding('waiting', ref, `is waiting for its container ${container.name}`),
       isFirstStart && isOnTime,
     );
     // Init containers often wait for a Service.
-    return evidence.nowMs - startedMs > startupGraceMs
-      ? explainProgramFailure(context, waitingFinding, { output: '', sinceMs: startedMs })
+    return evidence.nowMs - startedAtMs > startupGraceMs
+      ? explainProgramFailure(context, waitingFinding, { output: '', sinceMs: startedAtMs })
       : waitingFinding;
   }
   const text = `is not ready (container ${container.name}): ${warning.message}`;
@@ -198,28 +198,28 @@ async function diagnoseProbe(context: ContainerCase, startedMs: number): Promise
     ({ type, fields }) => type === 'updated' && fields.some(({ field }) => field.includes('Probe')),
   );
   const waitTimeoutMs = firstPeriodMs + (isNewProbe ? startupGraceMs / 3 : startupGraceMs);
-  const wasReady = readyUntilMs > startedMs + steadyMs;
+  const wasReady = readyUntilMs > startedAtMs + stableReadyMs;
   const isLate = isStarting
     ? status.restartCount > 1
-    : wasReady || evidence.nowMs - startedMs > waitTimeoutMs;
+    : wasReady || evidence.nowMs - startedAtMs > waitTimeoutMs;
   const state = isLate ? 'broken' : 'waiting';
   const probe = isStarting ? container.startupProbe : container.readinessProbe;
   const targetPort = (probe?.httpGet ?? probe?.tcpSocket ?? probe?.grpc)?.port;
   const port = targetPort === undefined ? undefined : targetPortOf({ port: 0, targetPort }, pod);
   const listenStatus = await checkListening(evidence, pod, { port });
-  const sockets = 'text' in listenStatus ? listenStatus.text : '';
+  const socketsText = 'text' in listenStatus ? listenStatus.text : '';
   const symptom =
-    sockets === ''
+    socketsText === ''
       ? createFinding(state, ref, text, changes)
-      : prependSymptom(ref, text, createFinding(state, ref, sockets, changes));
+      : prependSymptom(ref, text, createFinding(state, ref, socketsText, changes));
   return explainProgramFailure(context, markExpected(symptom, isFirstStart && !isLate), {
-    output: `${warning.message} ${sockets}`,
-    sinceMs: startedMs,
+    output: `${warning.message} ${socketsText}`,
+    sinceMs: startedAtMs,
   });
 }
 
 function findProbeWarning({ evidence, pod, container }: ContainerCase, messagePattern: RegExp) {
-  return warningOf(
+  return latestWarning(
     evidence,
     pod,
     /^Unhealthy$/,
@@ -228,7 +228,7 @@ function findProbeWarning({ evidence, pod, container }: ContainerCase, messagePa
   );
 }
 
-function toleratedMs({
+function probeFailureBudgetMs({
   initialDelaySeconds = 0,
   periodSeconds = 10,
   failureThreshold = 3,

@@ -3,7 +3,7 @@ import { keyOf } from '@kubelab/client';
 import { systemServices } from '@kubelab/telemetry/connections';
 import type { Evidence, FailedConnection, Finding } from './contract.js';
 import { prependSymptom, createFinding, appendProbableCause, refOf, timeOf } from './findings.js';
-import { sameMomentMs, socketsOf, staleMs } from './observed-traffic.js';
+import { timingToleranceMs, getSocketSample, trafficAgeMaxMs } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
 
 /** Limit of the pods that are examined at a time. One NetworkPolicy often blocks many pods. */
@@ -37,9 +37,9 @@ export async function diagnoseDeniedDns(evidence: Evidence, pod: Pod): Promise<F
   const denial = dnsService && (await diagnoseDenial(evidence, pod, dnsService));
   const change = denial?.changes.at(-1);
   if (denial === undefined || change === undefined) return undefined;
-  const podPredatesChange = timeOf(pod.metadata.creationTimestamp) + sameMomentMs < change.timeMs;
+  const podPredatesChange = timeOf(pod.metadata.creationTimestamp) + timingToleranceMs < change.timeMs;
   // The policies of one manifest arrive one by one, so the first queries may be denied by accident.
-  if (!podPredatesChange || deniedQuery.timeMs < change.timeMs + sameMomentMs) return undefined;
+  if (!podPredatesChange || deniedQuery.timeMs < change.timeMs + timingToleranceMs) return undefined;
   return { ...prependSymptom(refOf(pod), 'cannot resolve names', denial), symptom: 'deniedDns' };
 }
 
@@ -57,18 +57,18 @@ export async function diagnoseNameLookup(
   );
   const denial = dnsService && (await diagnoseDenial(evidence, pod, dnsService));
   if (denial === undefined) return undefined;
-  const isRecent = (timeMs = 0) => evidence.nowMs - timeMs < staleMs;
+  const isRecent = (timeMs = 0) => evidence.nowMs - timeMs < trafficAgeMaxMs;
   const sendsQueries = (await evidence.failedConnections()).some(
     (failure) => isDeniedQuery(failure) && failure.clientPod === keyOf(pod) && isRecent(failure.timeMs),
   );
-  const receivesData = (await socketsOf(evidence, pod))?.flows.some(
+  const receivesData = (await getSocketSample(evidence, pod))?.flows.some(
     ({ peerService, receivedBytes }) => peerService === service && receivedBytes > 0,
   );
   // Socket samples miss short connections, so also use the Service's traffic counters, although those do not
   // identify the client.
   const { succeededMs = 0 } = await evidence.traffic(service);
   const isServing =
-    isRecent(succeededMs) && succeededMs > (denial.changes.at(-1)?.timeMs ?? 0) + sameMomentMs;
+    isRecent(succeededMs) && succeededMs > (denial.changes.at(-1)?.timeMs ?? 0) + timingToleranceMs;
   return { ...denial, state: receivesData || (isServing && !sendsQueries) ? 'doubtful' : 'broken' };
 }
 
@@ -84,7 +84,7 @@ export async function diagnoseLostClients(
     const cause = pod && (await diagnoseDeniedDns(evidence, pod));
     const change = cause?.changes.at(-1);
     if (cause === undefined || change === undefined) continue;
-    if (Math.abs(change.timeMs - succeededMs) < sameMomentMs)
+    if (Math.abs(change.timeMs - succeededMs) < timingToleranceMs)
       return appendProbableCause(createFinding('doubtful', refOf(service), 'no longer receives connections'), cause);
   }
   return undefined;

@@ -5,7 +5,7 @@ import { blame } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
 import { countReadyEndpoints } from './endpoints.js';
 import { conditionOf, createFinding, refOf, timeOf } from './findings.js';
-import { sameMomentMs, socketsOf } from './observed-traffic.js';
+import { timingToleranceMs, getSocketSample } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
 import { kubectlArgsOf, nameOf } from './words.js';
 import { isKind, selects } from './workload-state.js';
@@ -32,14 +32,14 @@ export async function diagnoseDependencies(
   const failedConnections = (await evidence.failedConnections()).filter(
     ({ clientPod, timeMs }) => clientPod === keyOf(pod) && timeMs >= sinceMs,
   );
-  const stalled = ((await socketsOf(evidence, pod))?.flows ?? []).filter((flow) => flow.stalled > 0);
+  const stalledFlows = ((await getSocketSample(evidence, pod))?.flows ?? []).filter((flow) => flow.stalled > 0);
   const hosts = extractHostNames(client.container, output);
   const mentionedServices = (await evidence.list('Service'))
     .filter((candidate) => matchesHost(candidate, pod, hosts))
     .map(keyOf);
   const serviceKeys = new Set([
     ...failedConnections.map(({ service }) => service),
-    ...stalled.flatMap(({ peerService }) => peerService ?? []),
+    ...stalledFlows.flatMap(({ peerService }) => peerService ?? []),
     // Also check DNS and the Services that the container mentions, because connections that the kernel drops
     // or refuses are not recorded.
     ...(mentionedServices.length > 0 ? [systemServices.dns, ...mentionedServices] : []),
@@ -80,7 +80,7 @@ async function diagnoseDeletedService(
       !selects(before, pod) &&
       matchesHost(before, pod, hosts),
     sinceMs: failingSinceMs - deletionWindowMs,
-    untilMs: failingSinceMs + sameMomentMs,
+    untilMs: failingSinceMs + timingToleranceMs,
   });
   return deletion && createFinding('broken', refOf(pod), `uses ${nameOf(deletion)}, which was deleted`, [deletion]);
 }
@@ -121,12 +121,12 @@ async function diagnoseNoEndpoints(
     ...(await evidence.list('Deployment', ref.namespace)),
     ...(await evidence.list('StatefulSet', ref.namespace)),
   ];
-  const scaledDown = workloads.filter(
+  const zeroReplicaWorkloads = workloads.filter(
     (workload) => selects(service, workload) && workload.spec?.replicas === 0,
   );
   const changes = await blame(
     evidence,
-    ...scaledDown.map((workload) => ({ ...refOf(workload), fields: /^spec.replicas/ })),
+    ...zeroReplicaWorkloads.map((workload) => ({ ...refOf(workload), fields: /^spec.replicas/ })),
   );
   return {
     ...createFinding('broken', refOf(pod), `uses Service ${keyOf(service)}, which has no ready endpoint`, changes),

@@ -1,7 +1,7 @@
 import type { EndpointSlice } from '@kubelab/api';
 
 /** Returns `NAMESPACE/NAME` of the slice's Service. */
-export function serviceOf({ metadata }: EndpointSlice): string {
+export function serviceKeyOf({ metadata }: EndpointSlice): string {
   return `${metadata.namespace}/${metadata.labels?.['kubernetes.io/service-name'] ?? ''}`;
 }
 
@@ -20,5 +20,5 @@ export function readyEndpointNames({ metadata, ports, endpoints }: EndpointSlice
 
 /** Returns the number of ready endpoints of the Service `NAMESPACE/NAME`. */
 export function countReadyEndpoints(service: string, slices: readonly EndpointSlice[]): number {
-  return new Set(slices.filter((slice) => serviceOf(slice) === service).flatMap(readyEndpointNames)).size;
+  return new Set(slices.filter((slice) => serviceKeyOf(slice) === service).flatMap(readyEndpointNames)).size;
 }

@@ -6,7 +6,7 @@ import { redactText } from '@kubelab/telemetry/redaction';
 import type { Evidence, Finding, ObjectChange, ObjectsByKind, Ref } from './contract.js';
 
 const textLengthMax = 400;
-const worstFirst: readonly Finding['state'][] = ['broken', 'doubtful', 'waiting', 'off', 'works'];
+const statesBySeverity: readonly Finding['state'][] = ['broken', 'doubtful', 'waiting', 'off', 'works'];
 
 export function refOf({ kind, metadata: { namespace = '', name } }: KubeObject): Ref {
   return { kind, namespace, name };
@@ -19,8 +19,8 @@ export function createFinding(
   changes: readonly ObjectChange[] = [],
 ): Finding {
   const line = redactText(text).replace(/\s+/g, ' ').trim().replace(/[.:]$/, '');
-  const short = line.length > textLengthMax ? `${line.slice(0, textLengthMax)}...` : line;
-  return { state, links: [{ ...subject, text: short }], changes };
+  const truncatedText = line.length > textLengthMax ? `${line.slice(0, textLengthMax)}...` : line;
+  return { state, links: [{ ...subject, text: truncatedText }], changes };
 }
 
 /**
@@ -73,10 +73,10 @@ export function isProblem({ state, isExpected, symptom }: Finding): boolean {
   return state !== 'works' && (!isExpected || symptom === 'noPod');
 }
 
-export function worst(findings: readonly Finding[]): Finding | undefined {
+export function mostSevere(findings: readonly Finding[]): Finding | undefined {
   return findings.toSorted(
     (a, b) =>
-      worstFirst.indexOf(a.state) - worstFirst.indexOf(b.state) ||
+      statesBySeverity.indexOf(a.state) - statesBySeverity.indexOf(b.state) ||
       Number(isProblem(b)) - Number(isProblem(a)),
   )[0];
 }
@@ -90,7 +90,7 @@ export async function get<Kind extends keyof ObjectsByKind>(
 }
 
 /** Returns the latest warning about an object whose reason matches. */
-export async function warningOf(
+export async function latestWarning(
   evidence: Evidence,
   { metadata }: KubeObject,
   reasonPattern: RegExp,

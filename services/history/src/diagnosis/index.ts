@@ -15,16 +15,16 @@ export type {
 export { diagnoseLostClients, diagnoseNameLookup } from './denied-dns.js';
 export { servicesNamedBy } from './dependencies.js';
 export { diagnose, diagnosedKinds, findLastChange, type Target } from './diagnose.js';
-export { countReadyEndpoints, serviceOf } from './endpoints.js';
+export { countReadyEndpoints, serviceKeyOf } from './endpoints.js';
 export { gatherEvidence, type RecordedEvidence } from './evidence.js';
-export { prependSymptom, createFinding, get, isProblem, appendProbableCause, refOf, worst } from './findings.js';
+export { prependSymptom, createFinding, get, isProblem, appendProbableCause, refOf, mostSevere } from './findings.js';
 export { checkListening } from './listening.js';
 export { diagnoseNotReady } from './node.js';
 export {
   acceptsConnections,
   respondsToClients,
-  socketsOf,
-  staleMs,
+  getSocketSample,
+  trafficAgeMaxMs,
   trafficOfPort,
 } from './observed-traffic.js';
 export { diagnoseDenial } from './policies.js';
@@ -32,4 +32,4 @@ export { hasOldValue } from './program-failure.js';
 export { backendsOf, hasOtherController, findBackendPort } from './routes.js';
 export { withStrandedClients } from './stranded-clients.js';
 export { formatAction, pluralize, formatFieldChanges, kubectlArgsOf, nameOf, suggestRemedy } from './words.js';
-export { controllerOf, isKind, selects, sourceOf } from './workload-state.js';
+export { controllerOf, isKind, selects, findSpecOwner } from './workload-state.js';

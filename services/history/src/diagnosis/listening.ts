@@ -3,7 +3,7 @@ import type { ListeningSocket } from '@kubelab/history/sockets';
 import { fallbackPortOffset } from '@kubelab/world/helpers';
 import type { Evidence } from './contract.js';
 import { conditionOf, timeOf } from './findings.js';
-import { socketsOf } from './observed-traffic.js';
+import { getSocketSample } from './observed-traffic.js';
 
 const addressesMax = 4;
 
@@ -23,7 +23,7 @@ export async function checkListening(
   pod: Pod,
   { port, protocol = 'TCP' }: { readonly port: number | undefined; readonly protocol?: string | undefined },
 ): Promise<ListenStatus> {
-  const sample = await socketsOf(evidence, pod);
+  const sample = await getSocketSample(evidence, pod);
   if (sample === undefined || port === undefined || protocol === 'SCTP') return { state: 'unknown' };
   // Without root, the process runtime remaps ports below 1024 by adding `fallbackPortOffset`.
   const ports = port < 1_024 ? [port, port + fallbackPortOffset] : [port];

@@ -10,9 +10,9 @@ import type { Evidence, Traffic } from './contract.js';
  * Two events this close count as simultaneous. Connections are counted per second, and proxies apply API
  * changes with a delay.
  */
-export const sameMomentMs = 3_000;
+export const timingToleranceMs = 3_000;
 /** Older connections are not evidence of the current state. */
-export const staleMs = 30_000;
+export const trafficAgeMaxMs = 30_000;
 
 /**
  * Whether connections fail persistently. A few failures or a short burst do not count, because healthy
@@ -37,19 +37,19 @@ export function acceptsConnections(
   { succeededMs = 0, failures }: Traffic,
   period: { nowMs: number; sinceMs: number },
 ): boolean {
-  const afterMs = Math.max(period.sinceMs, failures?.fromMs ?? 0) + sameMomentMs / 2;
-  return succeededMs > Math.max(afterMs, period.nowMs - staleMs, (failures?.toMs ?? 0) - sameMomentMs);
+  const afterMs = Math.max(period.sinceMs, failures?.fromMs ?? 0) + timingToleranceMs / 2;
+  return succeededMs > Math.max(afterMs, period.nowMs - trafficAgeMaxMs, (failures?.toMs ?? 0) - timingToleranceMs);
 }
 
 /** Returns undefined if the pod's sockets are not observed. */
-export async function socketsOf(evidence: Evidence, pod: Pod): Promise<ObservedPod | undefined> {
+export async function getSocketSample(evidence: Evidence, pod: Pod): Promise<ObservedPod | undefined> {
   const samples = await evidence.sockets(pod.metadata.namespace ?? '');
   return samples.find((sample) => sample.pod === keyOf(pod) && sample.uid === pod.metadata.uid);
 }
 
 /** Whether the pod has sent data to a client in its latest sample, which began after `sinceMs`. */
 export async function respondsToClients(evidence: Evidence, pod: Pod, sinceMs: number): Promise<boolean> {
-  const sample = await socketsOf(evidence, pod);
+  const sample = await getSocketSample(evidence, pod);
   if (sample === undefined || sample.timeMs - sample.periodMs < sinceMs) return false;
   return sample.flows.some(
     ({ direction, sentBytes, peerPod }) => direction === 'in' && sentBytes > 0 && peerPod !== sample.pod,

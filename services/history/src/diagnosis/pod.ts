@@ -2,12 +2,12 @@ import type { Pod } from '@kubelab/api';
 import { diagnoseClaims } from './claim.js';
 import { diagnoseContainer } from './container.js';
 import type { Evidence, Finding, Ref } from './contract.js';
-import { prependSymptom, conditionOf, createFinding, get, markExpected, refOf, warningOf, worst } from './findings.js';
+import { prependSymptom, conditionOf, createFinding, get, markExpected, refOf, latestWarning, mostSevere } from './findings.js';
 import { diagnoseConfigError, diagnoseMissing } from './missing.js';
 import { diagnoseNotReady } from './node.js';
 import { isRecentlyCreated, isTerminatingOnTime } from './on-time.js';
 import { diagnosePlacement } from './placement.js';
-import { controllerOf, isReady, sourceOf } from './workload-state.js';
+import { controllerOf, isReady, findSpecOwner } from './workload-state.js';
 
 /** Limit of the pods that are examined for one workload or Service. */
 const podsMax = 5;
@@ -15,7 +15,7 @@ const podsMax = 5;
 /** Returns the worst finding about the newest pods that are not ready. */
 export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Promise<Finding | undefined> {
   const sortKey = ({ metadata }: Pod) => (metadata.deletionTimestamp ? '' : `${metadata.creationTimestamp}`);
-  const unready = pods
+  const unreadyPods = pods
     .filter((pod) => !isReady(pod) && pod.status?.phase !== 'Succeeded')
     .sort((a, b) => Number(sortKey(a) < sortKey(b)) - Number(sortKey(a) > sortKey(b)));
   const examinePod = async (pod: Pod) => {
@@ -24,7 +24,7 @@ export async function diagnosePods(evidence: Evidence, pods: readonly Pod[]): Pr
       ? markExpected(podFinding)
       : podFinding;
   };
-  return worst(await Promise.all(unready.slice(0, podsMax).map(examinePod)));
+  return mostSevere(await Promise.all(unreadyPods.slice(0, podsMax).map(examinePod)));
 }
 
 /** Explains why a pod is not ready, by checking its node, PVCs, scheduling and containers. */
@@ -33,11 +33,11 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
   const { metadata, spec, status = {} } = pod;
   if (status.phase === 'Succeeded') return createFinding('works', ref, 'has completed');
   if (isReady(pod)) return createFinding('works', ref, 'is ready');
-  const source = refOf(await sourceOf(evidence, pod));
+  const specOwner = refOf(await findSpecOwner(evidence, pod));
   if (spec?.nodeName) {
     const nodeRef = { kind: 'Node', namespace: '', name: spec.nodeName };
     const node = await get(evidence, 'Node', nodeRef);
-    const nodeFinding = node === undefined ? await diagnoseMissing(evidence, nodeRef, source) : diagnoseNotReady(node);
+    const nodeFinding = node === undefined ? await diagnoseMissing(evidence, nodeRef, specOwner) : diagnoseNotReady(node);
     const hasWrongNodeName = nodeFinding?.changes.some(({ kind }) => kind !== 'Node');
     if (nodeFinding !== undefined)
       return prependSymptom(ref, `is on ${spec.nodeName}`, hasWrongNodeName ? nodeFinding : { ...nodeFinding, isFault: true });
@@ -55,7 +55,7 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
       : 'No controller replaces this pod. Fix the cause, then delete the pod and create it again.';
     return { ...createFinding('broken', ref, `${text}: ${status.message ?? ''}`), remedy };
   }
-  const pvcFinding = status.phase === 'Pending' ? await diagnoseClaims(evidence, pod, source) : undefined;
+  const pvcFinding = status.phase === 'Pending' ? await diagnoseClaims(evidence, pod, specOwner) : undefined;
   const isBlockedByPvc =
     spec?.nodeName || /PersistentVolumeClaims/.test(conditionOf(pod, 'PodScheduled')?.message ?? '');
   if (pvcFinding !== undefined && (pvcFinding.state === 'broken' || isBlockedByPvc))
@@ -63,28 +63,28 @@ export async function diagnosePod(evidence: Evidence, pod: Pod): Promise<Finding
       prependSymptom(ref, 'is waiting for a volume', pvcFinding),
       pvcFinding.state === 'waiting' && isRecentlyCreated(pod, evidence.nowMs),
     );
-  return spec?.nodeName ? diagnoseOnNode(evidence, pod, source) : diagnosePlacement(evidence, pod, source);
+  return spec?.nodeName ? diagnoseOnNode(evidence, pod, specOwner) : diagnosePlacement(evidence, pod, specOwner);
 }
 
-async function diagnoseOnNode(evidence: Evidence, pod: Pod, source: Ref): Promise<Finding> {
+async function diagnoseOnNode(evidence: Evidence, pod: Pod, specOwner: Ref): Promise<Finding> {
   const ref = refOf(pod);
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   const findings: Finding[] = [];
   for (const container of [...(pod.spec?.initContainers ?? []), ...(pod.spec?.containers ?? [])]) {
     const status = statuses.find(({ name }) => name === container.name);
     const containerDiagnosis =
-      status && (await diagnoseContainer({ evidence, pod, source, container, status }));
+      status && (await diagnoseContainer({ evidence, pod, source: specOwner, container, status }));
     if (containerDiagnosis !== undefined) findings.push(containerDiagnosis);
   }
-  const containerFinding = worst(findings);
+  const containerFinding = mostSevere(findings);
   if (containerFinding !== undefined) return containerFinding;
-  const starting = (text: string) => markExpected(createFinding('waiting', ref, text), isRecentlyCreated(pod, evidence.nowMs));
+  const startingFinding = (text: string) => markExpected(createFinding('waiting', ref, text), isRecentlyCreated(pod, evidence.nowMs));
   if (pod.status?.phase === 'Running')
-    return starting(`is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
-  const { message } = (await warningOf(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};
-  if (message === undefined) return starting(`is starting on ${pod.spec?.nodeName}`);
-  const settings = await diagnoseConfigError(evidence, message, source);
-  return settings
-    ? prependSymptom(ref, 'cannot mount a volume', settings)
+    return startingFinding(`is not ready: ${conditionOf(pod, 'Ready')?.message ?? ''}`);
+  const { message } = (await latestWarning(evidence, pod, /^Failed(Mount|AttachVolume|CreatePodSandBox)$/)) ?? {};
+  if (message === undefined) return startingFinding(`is starting on ${pod.spec?.nodeName}`);
+  const configFinding = await diagnoseConfigError(evidence, message, specOwner);
+  return configFinding
+    ? prependSymptom(ref, 'cannot mount a volume', configFinding)
     : createFinding('waiting', ref, `cannot start: ${message}`);
 }

@@ -11,9 +11,9 @@ import {
 import { systemServices } from '@kubelab/telemetry/connections';
 import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, Traffic } from './contract.js';
-import { serviceOf } from './endpoints.js';
+import { serviceKeyOf } from './endpoints.js';
 import { createFinding, refOf, timeOf } from './findings.js';
-import { acceptsConnections, keepsFailing, sameMomentMs, staleMs } from './observed-traffic.js';
+import { acceptsConnections, keepsFailing, timingToleranceMs, trafficAgeMaxMs } from './observed-traffic.js';
 import { targetPortOf } from './ports.js';
 import { isKind } from './workload-state.js';
 
@@ -42,7 +42,7 @@ export async function diagnosePolicies(
   const wasDenied =
     failures !== undefined &&
     failures.denied > 0 &&
-    (nowMs - failures.toMs < staleMs ||
+    (nowMs - failures.toMs < trafficAgeMaxMs ||
       (keepsFailing(traffic) && (traffic.succeededMs ?? 0) < failures.toMs));
   const index = new PolicyIndex({
     policies,
@@ -54,8 +54,8 @@ export async function diagnosePolicies(
     port: targetPortOf(port, pod) ?? 0,
   }));
   const deniesAllIngress = (target: Pod) => {
-    const selecting = index.selecting(target, 'ingress');
-    const allowsPort = selecting
+    const selectingPolicies = index.policiesSelecting(target, 'ingress');
+    const allowsPort = selectingPolicies
       .flatMap(({ rules }) => rules)
       .some(
         (rule) =>
@@ -65,10 +65,10 @@ export async function diagnosePolicies(
               ports.length === 0 || ports.some((port) => includesPort(range, index.factsOf(target), port)),
           ) ?? true,
       );
-    return selecting.length > 0 && !allowsPort;
+    return selectingPolicies.length > 0 && !allowsPort;
   };
   if (pods.every(deniesAllIngress)) {
-    const policyNames = index.selecting(pod, 'ingress').map(({ key }) => key);
+    const policyNames = index.policiesSelecting(pod, 'ingress').map(({ key }) => key);
     const text = `is blocked by NetworkPolicy ${policyNames.join(', ')}, which allows no ingress traffic to its ports`;
     const changes = await blame(evidence, policySuspect(pod, 'Ingress'));
     // The Service may still be in use, because NetworkPolicies always allow traffic from a pod's node.
@@ -80,7 +80,7 @@ export async function diagnosePolicies(
     : undefined;
 }
 
-interface Server {
+interface ServiceContext {
   readonly service: Service;
   readonly pod: Pod;
   readonly ports: readonly { readonly protocol: Protocol; readonly port: number }[];
@@ -90,15 +90,15 @@ interface Server {
 
 async function diagnoseDeniedClients(
   evidence: Evidence,
-  server: Server,
+  serviceContext: ServiceContext,
   traffic: Traffic,
 ): Promise<Finding | undefined> {
-  const { service, pod, ports, index } = server;
+  const { service, pod, ports, index } = serviceContext;
   const ref = refOf(service);
   const { succeededMs } = traffic;
   const deniedSinceMs = traffic.failures?.fromMs ?? 0;
   const policyNamesOf = (target: Pod, direction: 'ingress' | 'egress') =>
-    index.selecting(target, direction).map(({ key }) => key);
+    index.policiesSelecting(target, direction).map(({ key }) => key);
   const clients = (await evidence.failedConnections())
     .filter(
       (connection) =>
@@ -118,7 +118,7 @@ async function diagnoseDeniedClients(
   const suspects = [
     ...(ingressPolicies.length > 0 ? [policySuspect(pod, 'Ingress')] : []),
     ...egressBlockedPods.map((clientPod) => policySuspect(clientPod, 'Egress')),
-    ...(await namespaceLabelSuspects(evidence, server, clients)),
+    ...(await namespaceLabelSuspects(evidence, serviceContext, clients)),
   ];
   const changes = await blame(
     evidence,
@@ -127,7 +127,7 @@ async function diagnoseDeniedClients(
   // Denying some clients while serving others is normally intended. Report it only if a policy change blocked
   // pods that already existed.
   const changedAtMs = changes.at(-1)?.timeMs ?? 0;
-  const predatesChange = ({ metadata }: Pod) => timeOf(metadata.creationTimestamp) + sameMomentMs < changedAtMs;
+  const predatesChange = ({ metadata }: Pod) => timeOf(metadata.creationTimestamp) + timingToleranceMs < changedAtMs;
   const blocksExistingClients = clients.length === 0 ? predatesChange(pod) : clients.some(predatesChange);
   if (!blocksExistingClients && acceptsConnections(traffic, { nowMs: evidence.nowMs, sinceMs: 0 })) return undefined;
   const [client] = clients.map(keyOf);
@@ -142,7 +142,7 @@ async function diagnoseDeniedClients(
 /** Suspects the edits of namespace labels that turned an allowed client into a denied one. */
 async function namespaceLabelSuspects(
   evidence: Evidence,
-  { pod, ports, policies }: Server,
+  { pod, ports, policies }: ServiceContext,
   clients: readonly Pod[],
 ): Promise<Suspect[]> {
   const currentNamespaces = await evidence.list('Namespace');
@@ -178,7 +178,7 @@ export async function diagnoseDenial(
   const key = keyOf(service);
   const { namespace } = service.metadata;
   const slices = (await evidence.list('EndpointSlice', namespace)).filter(
-    (slice) => serviceOf(slice) === key,
+    (slice) => serviceKeyOf(slice) === key,
   );
   const index = new PolicyIndex({
     policies,

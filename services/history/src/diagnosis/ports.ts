@@ -10,12 +10,12 @@ import { checkListening } from './listening.js';
 import {
   acceptsConnections,
   keepsFailing,
-  sameMomentMs,
-  staleMs,
+  timingToleranceMs,
+  trafficAgeMaxMs,
   trafficOfPort,
 } from './observed-traffic.js';
 import { configEditSuspects } from './settings.js';
-import { isKind, sourceOf } from './workload-state.js';
+import { isKind, findSpecOwner } from './workload-state.js';
 
 /**
  * The time that a change may need to take effect. If connections still worked this long after a change, the
@@ -120,7 +120,7 @@ export async function diagnoseTargetPort(
   const { state } = await checkListening(evidence, pod, { ...port, port: targetPortOf(port, pod) });
   const isUndeclared = state !== 'listening' && declaredPorts(pod).length > 0 && !isDeclared(port, pod);
   if (isRefused) {
-    const isStale = evidence.nowMs - failures.toMs > staleMs;
+    const isStale = evidence.nowMs - failures.toMs > trafficAgeMaxMs;
     const isBrief = !keepsFailing(traffic);
     const hasRecovered = succeededMs > failures.toMs && (isStale || isBrief);
     const isOutdated = isStale && (isBrief || state === 'listening');
@@ -131,7 +131,7 @@ export async function diagnoseTargetPort(
   // A program may listen on a port that it does not declare.
   const changes = await blamePort(portCase, true);
   const [change] = changes;
-  const hasWorked = succeededMs > (change?.type === 'updated' ? change.timeMs + sameMomentMs : 0);
+  const hasWorked = succeededMs > (change?.type === 'updated' ? change.timeMs + timingToleranceMs : 0);
   return hasWorked ? undefined : createFinding('doubtful', refOf(service), mismatchText, changes);
 }
 
@@ -169,7 +169,7 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
   // Many Services list ports that are never used, and a headless one may exist only for its DNS records.
   const mayBeUnused = service.spec?.clusterIP === 'None' || (service.spec?.ports?.length ?? 0) > 1;
   if (refusedSinceMs === undefined && (isNewlyReady || mayBeUnused)) return undefined;
-  const suspects = await blame(
+  const suspectChanges = await blame(
     evidence,
     ...(state === 'wrongAddress'
       ? []
@@ -179,13 +179,13 @@ async function diagnoseSockets(portCase: PortCase): Promise<Finding | undefined>
             isInferred: isDeclared(port, pod) || state === 'none',
           },
         ]),
-    { ...(await workloadEdit({ ...portCase, pod })), sinceMs: (traffic.succeededMs ?? 0) - rolloutMs },
+    { ...(await workloadEditSuspect({ ...portCase, pod })), sinceMs: (traffic.succeededMs ?? 0) - rolloutMs },
   );
   const actualValues = sockets.flatMap((socket) =>
     state === 'wrongAddress' ? [socket.address, 'localhost'] : [`${socket.port}`],
   );
   const objectChanges = markCircumstantial(
-    suspects.slice(-1),
+    suspectChanges.slice(-1),
     (change) => !change.field.includes('.env') || actualValues.some((part) => change.new?.includes(part)),
   );
   const isExplained = objectChanges.some(
@@ -229,7 +229,7 @@ async function blameConfigEdit(
   const matchesField: Suspect['matchesField'] = (change) =>
     values.some((value) => containsWord(change.new, value) && !containsWord(change.old, value));
   const suspects = (pod.spec?.containers ?? []).flatMap((container) => configEditSuspects(pod, container));
-  const untilMs = readySinceMs(pod) + sameMomentMs;
+  const untilMs = readySinceMs(pod) + timingToleranceMs;
   return (await blame(evidence, ...suspects.map((suspect) => ({ ...suspect, matchesField, untilMs })))).slice(-1);
 }
 
@@ -241,7 +241,7 @@ async function diagnoseFailures(portCase: PortCase, isUndeclared: boolean): Prom
   const changes = await blamePort(portCase, isUndeclared);
   const isStarting =
     changes[0]?.kind !== 'Service' && pods.some((pod) => lastFailedAtMs - readySinceMs(pod) < listenGraceMs);
-  const isStale = evidence.nowMs - lastFailedAtMs > staleMs && changes.length === 0;
+  const isStale = evidence.nowMs - lastFailedAtMs > trafficAgeMaxMs && changes.length === 0;
   const state = isStarting || isStale || !keepsFailing(traffic) ? 'doubtful' : 'broken';
   const { backend } =
     (await evidence.failedConnections()).find(
@@ -284,9 +284,9 @@ function portEditSuspect({ service, port }: PortCase, sinceMs: number): Suspect 
  * readiness probe are ready even if they serve no clients, so a ready pod does not prove that an edit of its
  * workload was harmless.
  */
-async function workloadEdit({ evidence, pod }: PortCase): Promise<Suspect> {
+async function workloadEditSuspect({ evidence, pod }: PortCase): Promise<Suspect> {
   return {
-    ...refOf(await sourceOf(evidence, pod)),
+    ...refOf(await findSpecOwner(evidence, pod)),
     fields: programFields,
     ruledOutAfterMs: Number.POSITIVE_INFINITY,
     creation: 'never',
@@ -298,16 +298,16 @@ async function workloadEdit({ evidence, pod }: PortCase): Promise<Suspect> {
 async function blamePort(portCase: PortCase, isUndeclared: boolean): Promise<ObjectChange[]> {
   const { evidence, service, pod, pods, refusedSinceMs } = portCase;
   const { succeededMs = 0 } = portCase.traffic;
-  const workedMs = Math.min(succeededMs, refusedSinceMs ?? succeededMs);
-  const serviceSuspect = portEditSuspect(portCase, workedMs - sameMomentMs);
-  const workloadSuspect = { ...(await workloadEdit(portCase)), sinceMs: workedMs - rolloutMs };
+  const lastWorkedAtMs = Math.min(succeededMs, refusedSinceMs ?? succeededMs);
+  const serviceSuspect = portEditSuspect(portCase, lastWorkedAtMs - timingToleranceMs);
+  const workloadSuspect = { ...(await workloadEditSuspect(portCase)), sinceMs: lastWorkedAtMs - rolloutMs };
   const suspects: Suspect[] = [];
   if (isUndeclared) {
-    if (refusedSinceMs !== undefined) suspects.push(delayedEditSuspect(service, pod, workedMs - rolloutMs));
+    if (refusedSinceMs !== undefined) suspects.push(delayedEditSuspect(service, pod, lastWorkedAtMs - rolloutMs));
     suspects.push(serviceSuspect, { ...workloadSuspect, fields: /\.ports\[/, isInferred: false });
   } else {
     suspects.push({ ...serviceSuspect, isInferred: true, ...(succeededMs > 0 && { creation: 'never' }) });
-    if (!pods.every((candidate) => succeededMs > readySinceMs(candidate) + sameMomentMs))
+    if (!pods.every((candidate) => succeededMs > readySinceMs(candidate) + timingToleranceMs))
       suspects.push(workloadSuspect);
   }
   return markCircumstantial(
@@ -325,7 +325,7 @@ export async function diagnoseClosedPort(
   service: Service,
   { succeededMs }: Traffic,
 ): Promise<Finding | undefined> {
-  if (succeededMs === undefined || evidence.nowMs - succeededMs < sameMomentMs) return undefined;
+  if (succeededMs === undefined || evidence.nowMs - succeededMs < timingToleranceMs) return undefined;
   const exposedPortsOf = (object: KubeObject | undefined) =>
     isKind('Service', object)
       ? (object.spec?.ports ?? []).flatMap(({ port, nodePort = port, protocol }) => [
@@ -337,10 +337,10 @@ export async function diagnoseClosedPort(
   const [change] = await blame(evidence, {
     ...ref,
     fields: /\.(port|nodePort|protocol|type)$/,
-    sinceMs: succeededMs - sameMomentMs / 3,
+    sinceMs: succeededMs - timingToleranceMs / 3,
     matchesEdit: (before) => exposedPortsOf(before).some((port) => !exposedPortsOf(service).includes(port)),
     isInferred: true,
   });
-  if (change === undefined || change.timeMs > succeededMs + sameMomentMs) return undefined;
+  if (change === undefined || change.timeMs > succeededMs + timingToleranceMs) return undefined;
   return createFinding('broken', ref, 'no longer has a port that clients were using', [change]);
 }

@@ -4,7 +4,7 @@ import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contra
 import { diagnoseDependencies } from './dependencies.js';
 import { createFinding, appendProbableCause, refOf, timeOf } from './findings.js';
 import { kubectlArgsOf, nameOf } from './words.js';
-import { sourceOf } from './workload-state.js';
+import { findSpecOwner } from './workload-state.js';
 
 /** The input for diagnosing one container. */
 export interface ContainerCase {
@@ -34,12 +34,12 @@ export async function explainProgramFailure(
 ): Promise<Finding> {
   const hasEvidence = (change: FieldChange) =>
     decisiveFields.test(change.field) || mentionsChange(run.output, change);
-  const weighed = { ...symptom, changes: markCircumstantial(symptom.changes, hasEvidence) };
+  const ratedSymptom = { ...symptom, changes: markCircumstantial(symptom.changes, hasEvidence) };
   const cause =
     (await diagnoseServiceLink(context, run.output)) ??
     (await diagnoseDependencies(context, run)) ??
-    (await diagnoseStaleConfig(context, weighed.changes));
-  return cause === undefined ? weighed : appendProbableCause(weighed, cause);
+    (await diagnoseStaleConfig(context, ratedSymptom.changes));
+  return cause === undefined ? ratedSymptom : appendProbableCause(ratedSymptom, cause);
 }
 
 /**
@@ -76,7 +76,7 @@ async function diagnoseStaleConfig(
   if (change === undefined) return undefined;
   for (const candidatePod of [pod, ...(await evidence.list('Pod', source.namespace))]) {
     if (!hasOldValue(candidatePod, change)) continue;
-    const owner = refOf(await sourceOf(evidence, candidatePod));
+    const owner = refOf(await findSpecOwner(evidence, candidatePod));
     // If new pods fail and old ones work, the new value is suspect. A restart would spread the outage.
     if (candidatePod !== pod && (change.kind !== 'Secret' || nameOf(owner) === nameOf(source))) continue;
     const text = `started before ${nameOf(change)} changed, and still has the old value`;

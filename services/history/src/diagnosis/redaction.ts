@@ -12,17 +12,17 @@ type RawEvidence = Omit<Evidence, 'redactOutput'>;
  * values of a pod's Secrets are masked. Without it, all output of a pod that uses Secrets is hidden.
  */
 export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | undefined): Evidence {
-  const secrets = new Map<string, Promise<KnownSecret | undefined>>();
+  const secretCache = new Map<string, Promise<KnownSecret | undefined>>();
   const listCache = new Map<string, Promise<readonly unknown[]>>();
 
-  const sourceOf = async (pod: Pod | undefined): Promise<OutputSource> => {
+  const loadOutputSource = async (pod: Pod | undefined): Promise<OutputSource> => {
     if (pod === undefined || secretClient === undefined) return { pod };
     const { namespace = '', creationTimestamp } = pod.metadata;
     const secretValues: string[] = [];
     for (const name of secretNames(pod)) {
       const key = `${namespace}/${name}`;
-      if (!secrets.has(key)) secrets.set(key, readSecret(rawEvidence, secretClient, { namespace, name }));
-      const secret = await secrets.get(key);
+      if (!secretCache.has(key)) secretCache.set(key, readSecret(rawEvidence, secretClient, { namespace, name }));
+      const secret = await secretCache.get(key);
       // If the Secret changed after the pod was created, the pod may print the previous value, which is
       // unknown and cannot be masked.
       if (secret === undefined || secret.changedAtSeconds > epochSeconds(creationTimestamp)) return { pod };
@@ -34,14 +34,14 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
     const pods = await rawEvidence.list('Pod', namespace);
     const hasMessage = ({ status = {} }: Pod) => JSON.stringify(status).includes('"message"');
     return Promise.all(
-      pods.map(async (pod) => (hasMessage(pod) ? redactMessages(pod, await sourceOf(pod)) : pod)),
+      pods.map(async (pod) => (hasMessage(pod) ? redactMessages(pod, await loadOutputSource(pod)) : pod)),
     );
   };
   const redactEvents = async (namespace: string | undefined): Promise<Event[]> => {
     const events = await rawEvidence.list('Event', namespace);
     const pods = new Map((await rawEvidence.list('Pod', namespace)).map((pod) => [pod.metadata.uid, pod]));
     return Promise.all(
-      events.map(async (event) => redactMessages(event, await sourceOf(pods.get(event.involvedObject.uid)))),
+      events.map(async (event) => redactMessages(event, await loadOutputSource(pods.get(event.involvedObject.uid)))),
     );
   };
 
@@ -53,7 +53,7 @@ export function redactEvidence(rawEvidence: RawEvidence, secretClient: Client | 
       if (!listCache.has(key)) listCache.set(key, kind === 'Pod' ? redactPods(namespace) : redactEvents(namespace));
       return listCache.get(key) as Promise<readonly ObjectsByKind[Kind][]>;
     },
-    redactOutput: async (pod, text) => redactOutput(text, await sourceOf(pod)),
+    redactOutput: async (pod, text) => redactOutput(text, await loadOutputSource(pod)),
   };
 }
 
@@ -74,10 +74,10 @@ async function readSecret(
     const times = [metadata.creationTimestamp, ...(metadata.managedFields ?? []).map(({ time }) => time)];
     // Removing a key leaves no time in managedFields.
     const edits = await evidence.edits({ kind: 'Secret', namespace, name });
-    const updatedMs = edits.findLast(({ change }) => change.type === 'updated')?.change.timeMs ?? 0;
+    const updatedAtMs = edits.findLast(({ change }) => change.type === 'updated')?.change.timeMs ?? 0;
     return {
       values: Object.values(data).map((value) => Buffer.from(value, 'base64').toString()),
-      changedAtSeconds: Math.max(Math.floor(updatedMs / 1_000), ...times.map(epochSeconds)),
+      changedAtSeconds: Math.max(Math.floor(updatedAtMs / 1_000), ...times.map(epochSeconds)),
     };
   } catch (error) {
     if (error instanceof ApiError) return undefined;

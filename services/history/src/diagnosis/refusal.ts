@@ -97,9 +97,9 @@ export async function blameAdmissionError(
 ): Promise<ObjectChange[] | undefined> {
   const [, webhookName] = /failed calling webhook "([^"]+)"/.exec(message) ?? [];
   if (webhookName !== undefined) return blameUnreachableWebhook(evidence, webhookName);
-  for (const [pattern, suspects] of admissionErrors) {
+  for (const [pattern, buildSuspects] of admissionErrors) {
     const match = pattern.exec(message);
-    if (match !== null) return blame(evidence, ...suspects(source, match[1] ?? ''));
+    if (match !== null) return blame(evidence, ...buildSuspects(source, match[1] ?? ''));
   }
   return message.includes('is forbidden') ? [] : undefined;
 }
@@ -111,11 +111,11 @@ export async function blameAdmissionError(
 async function blameUnreachableWebhook(evidence: Evidence, webhookName: string): Promise<ObjectChange[]> {
   const configChange = (await blame(evidence, ...webhookSuspects(webhookName))).at(-1);
   if (configChange === undefined) return [];
-  const server = findWebhook((await evidence.edits(configChange)).at(-1)?.after, webhookName)?.clientConfig.service;
-  if (server === undefined) return [configChange];
-  const service = await get(evidence, 'Service', server);
+  const serviceRef = findWebhook((await evidence.edits(configChange)).at(-1)?.after, webhookName)?.clientConfig.service;
+  if (serviceRef === undefined) return [configChange];
+  const service = await get(evidence, 'Service', serviceRef);
   const laterEditFilter = {
-    namespace: server.namespace,
+    namespace: serviceRef.namespace,
     fields: /^spec/,
     sinceMs: configChange.timeMs,
     creation: 'never',
@@ -123,7 +123,7 @@ async function blameUnreachableWebhook(evidence: Evidence, webhookName: string):
   } as const;
   const changes = await blame(
     evidence,
-    { ...laterEditFilter, kind: 'Service', name: server.name },
+    { ...laterEditFilter, kind: 'Service', name: serviceRef.name },
     { ...laterEditFilter, kind: 'Deployment', matchesEdit: (before) => selects(service, before) },
   );
   return [configChange, ...changes.slice(-1)];

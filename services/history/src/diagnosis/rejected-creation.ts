@@ -1,10 +1,10 @@
 import type { KubeObject, Pod } from '@kubelab/api';
 import { isFinished } from '@kubelab/network-policy';
 import type { Evidence, Finding } from './contract.js';
-import { conditionOf, createFinding, refOf, timeOf, warningOf } from './findings.js';
+import { conditionOf, createFinding, refOf, timeOf, latestWarning } from './findings.js';
 import { stillExceedsQuota } from './quota.js';
 import { blameAdmissionError } from './refusal.js';
-import { controllerOf, podCountsOf, isKind, sourceOf, type Workload } from './workload-state.js';
+import { controllerOf, podCountsOf, isKind, findSpecOwner, type Workload } from './workload-state.js';
 
 /** Explains why one of the controllers that own the pods cannot create more. */
 export async function diagnoseRejectedPods(
@@ -18,7 +18,7 @@ export async function diagnoseRejectedPods(
         controllerOf(pod)?.uid === owner.metadata.uid && !pod.metadata.deletionTimestamp && !isFinished(pod),
     );
     if (activePods.length >= desiredPodCount(owner)) continue;
-    const warning = await warningOf(evidence, owner, /^FailedCreate$/);
+    const warning = await latestWarning(evidence, owner, /^FailedCreate$/);
     const condition = conditionOf(owner, 'ReplicaFailure');
     const message = (warning ?? condition)?.message?.replace(/^.{0,40}Error creating: /, '');
     if (message === undefined) continue;
@@ -57,7 +57,7 @@ export async function diagnoseRejectedClaim(
   claimName: string,
 ): Promise<Finding | undefined> {
   const { message } =
-    (await warningOf(evidence, pod, /^FailedBinding$/, (event) =>
+    (await latestWarning(evidence, pod, /^FailedBinding$/, (event) =>
       `${event.message}`.includes(`"${claimName}"`),
     )) ?? {};
   return message === undefined ? undefined : diagnoseRejection(evidence, pod, { objectLabel: 'its PVC', message });
@@ -68,7 +68,7 @@ async function diagnoseRejection(
   owner: KubeObject,
   { objectLabel, message }: { readonly objectLabel: string; readonly message: string },
 ): Promise<Finding> {
-  const changes = await blameAdmissionError(evidence, message, refOf(await sourceOf(evidence, owner)));
+  const changes = await blameAdmissionError(evidence, message, refOf(await findSpecOwner(evidence, owner)));
   const diagnosis = createFinding(
     changes ? 'broken' : 'waiting',
     refOf(owner),
@@ -89,6 +89,6 @@ function desiredPodCount(owner: Workload): number {
     return Math.min(parallelism, completions - succeeded);
   }
   const { wanted, updated } = podCountsOf(owner);
-  const surges = Number.parseInt(`${owner.spec?.updateStrategy?.rollingUpdate?.maxSurge}`, 10) > 0;
-  return surges && updated < wanted ? wanted + 1 : wanted;
+  const allowsSurge = Number.parseInt(`${owner.spec?.updateStrategy?.rollingUpdate?.maxSurge}`, 10) > 0;
+  return allowsSurge && updated < wanted ? wanted + 1 : wanted;
 }

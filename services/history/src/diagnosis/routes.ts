@@ -24,7 +24,7 @@ export function hasPort(service: Service, backend: IngressServiceBackend): boole
  * controller needs no IngressClass object.
  */
 export function hasOtherController({ metadata, status }: Ingress): boolean {
-  const writers = (metadata.managedFields ?? []).filter(({ subresource }) => subresource === 'status');
-  const isBuiltIn = writers.some(({ manager = '' }) => manager.includes('cloud-controller-manager'));
+  const statusWriters = (metadata.managedFields ?? []).filter(({ subresource }) => subresource === 'status');
+  const isBuiltIn = statusWriters.some(({ manager = '' }) => manager.includes('cloud-controller-manager'));
   return Boolean(status?.loadBalancer?.ingress?.length) && !isBuiltIn;
 }

@@ -2,7 +2,7 @@ import { type KubeObject, labelSelectorText, type Service } from '@kubelab/api';
 import { isFinished } from '@kubelab/network-policy';
 import { becameTrue, blame, type Suspect } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { createFinding, markExpected, refOf, worst } from './findings.js';
+import { createFinding, markExpected, refOf, mostSevere } from './findings.js';
 import { diagnoseLostPod } from './lost-pods.js';
 import { diagnosePods } from './pod.js';
 import { diagnoseWorkload } from './workload.js';
@@ -21,7 +21,7 @@ export async function diagnoseSelection(evidence: Evidence, service: Service): P
   );
   const isSelected = (object: KubeObject | undefined) => selects(service, object);
   const backendFinding =
-    worst(
+    mostSevere(
       await Promise.all(workloads.filter(isSelected).map((workload) => diagnoseWorkload(evidence, workload))),
     ) ?? (await diagnosePods(evidence, pods.filter(isSelected)));
   if (backendFinding !== undefined && backendFinding.state !== 'works') return [backendFinding];
@@ -80,17 +80,17 @@ async function diagnoseSelector(
     return [createFinding('off', ref, text, [removal])];
   const services = await evidence.list('Service', ref.namespace);
   const selectorEntries = Object.entries(selector);
-  const similar =
+  const similarObject =
     previousTarget ??
     candidates.find(({ metadata }) => metadata.name === ref.name) ??
     candidates.find((candidate) => selectorEntries.some(([key, value]) => labelsOf(candidate)[key] === value));
-  const unexposed = candidates.filter(
+  const unexposedObjects = candidates.filter(
     (candidate) =>
       !controllerOf(candidate) &&
       selectorEntries.every(([key]) => key in labelsOf(candidate)) &&
       !services.some((otherService) => selects(otherService, candidate)),
   );
-  const likelyTarget = similar ?? (unexposed.length === 1 ? unexposed[0] : undefined);
+  const likelyTarget = similarObject ?? (unexposedObjects.length === 1 ? unexposedObjects[0] : undefined);
   const hint =
     likelyTarget &&
     `; ${likelyTarget.kind} ${likelyTarget.metadata.name} has ${labelSelectorText({ matchLabels: labelsOf(likelyTarget) })}`;

@@ -4,14 +4,14 @@ import { isFinished } from '@kubelab/network-policy';
 import { diagnoseExternalName } from './alias.js';
 import { blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
-import { countReadyEndpoints, serviceOf } from './endpoints.js';
+import { countReadyEndpoints, serviceKeyOf } from './endpoints.js';
 import { prependSymptom, createFinding, refOf } from './findings.js';
 import {
   acceptsConnections,
   keepsFailing,
   respondsToClients,
-  sameMomentMs,
-  staleMs,
+  timingToleranceMs,
+  trafficAgeMaxMs,
   trafficOfPort,
 } from './observed-traffic.js';
 import { diagnosePolicies } from './policies.js';
@@ -37,14 +37,14 @@ export async function diagnoseService(
   const { type, selector = {}, ports = [] } = service.spec ?? {};
   if (type === 'ExternalName') return [await diagnoseExternalName(evidence, service)];
   const readyEndpointCount = countReadyEndpoints(keyOf(service), await evidence.list('EndpointSlice', ref.namespace));
-  const withoutPod = (cause: Finding): Finding => ({
+  const withNoPodSymptom = (cause: Finding): Finding => ({
     ...prependSymptom(ref, 'has no ready pod', cause),
     symptom: 'noPod',
   });
   if (readyEndpointCount === 0 && Object.keys(selector).length === 0) {
     const changes = await blame(evidence, { ...ref, fields: /^spec.selector/ });
     const text = 'has no selector, and its EndpointSlices list no ready endpoint';
-    return [withoutPod(createFinding(changes.length > 0 ? 'broken' : 'off', ref, text, changes))];
+    return [withNoPodSymptom(createFinding(changes.length > 0 ? 'broken' : 'off', ref, text, changes))];
   }
   const pods = (await evidence.list('Pod', ref.namespace)).filter(
     (pod) => selects(service, pod) && !isFinished(pod),
@@ -56,7 +56,7 @@ export async function diagnoseService(
   if (readyEndpointCount === 0) {
     const wrongPort = portFindings.find((portFinding) => portFinding?.state === 'broken');
     const causes = wrongPort ? [wrongPort] : await diagnoseSelection(evidence, service);
-    return [...causes.map(withoutPod), ...(policyFinding ? [await withConnectionSymptom(serviceCase, policyFinding)] : [])];
+    return [...causes.map(withNoPodSymptom), ...(policyFinding ? [await withConnectionSymptom(serviceCase, policyFinding)] : [])];
   }
   const findings: Finding[] = [];
   const closedPortFinding = usedPort ? undefined : await diagnoseClosedPort(evidence, service, traffic);
@@ -77,7 +77,7 @@ export async function diagnoseService(
   if (findings.length > 0) return findings;
   const { count = 0, denied = 0, toMs = 0 } = traffic.failures ?? {};
   if (serviceCase.pods.length === 0 && keepsFailing(traffic) && count > denied) {
-    const isStale = evidence.nowMs - toMs > staleMs;
+    const isStale = evidence.nowMs - toMs > trafficAgeMaxMs;
     const cause = createFinding(
       isStale ? 'doubtful' : 'broken',
       ref,
@@ -98,14 +98,14 @@ async function blameEndpointPort({ evidence, service, traffic }: ServiceCase): P
     namespace,
     fields: /ports\[[^\]]*\]\.port$/,
     matchesField: (change) => change.old !== undefined && change.new !== undefined,
-    sinceMs: Math.min(traffic.succeededMs ?? fromMs, fromMs) - sameMomentMs,
-    untilMs: fromMs + sameMomentMs,
+    sinceMs: Math.min(traffic.succeededMs ?? fromMs, fromMs) - timingToleranceMs,
+    untilMs: fromMs + timingToleranceMs,
     creation: 'never',
     isInferred: true,
   };
   // Skip controller-managed EndpointSlices, because they only mirror an edit of another object.
   const matchesEdit: Suspect['matchesEdit'] = (_before, after) =>
-    isKind('EndpointSlice', after) && serviceOf(after) === keyOf(service) && controllerOf(after) === undefined;
+    isKind('EndpointSlice', after) && serviceKeyOf(after) === keyOf(service) && controllerOf(after) === undefined;
   const isManual = Object.keys(service.spec?.selector ?? {}).length === 0;
   return isManual
     ? blame(evidence, { ...portEditFilter, kind: 'EndpointSlice', matchesEdit }, { ...portEditFilter, kind: 'Endpoints', name })
@@ -169,7 +169,7 @@ async function diagnoseTrafficPolicy({
     (connection) =>
       connection.service === keyOf(service) &&
       connection.backend === undefined &&
-      evidence.nowMs - connection.timeMs < staleMs,
+      evidence.nowMs - connection.timeMs < trafficAgeMaxMs,
   );
   if (!hadNoEndpoint) return undefined;
   const ref = refOf(service);

@@ -4,7 +4,7 @@ import type { Evidence, Finding } from './contract.js';
 import type { Target } from './diagnose.js';
 import { countReadyEndpoints } from './endpoints.js';
 import { prependSymptom, get, markExpected, refOf, timeOf } from './findings.js';
-import { staleMs } from './observed-traffic.js';
+import { trafficAgeMaxMs } from './observed-traffic.js';
 import { selects } from './workload-state.js';
 
 /**
@@ -26,7 +26,7 @@ export async function withStrandedClients(
   for (const service of await evidence.list('Service', target.namespace)) {
     if (!selects(service, object) || countReadyEndpoints(keyOf(service), slices) > 0) continue;
     const { succeededMs = 0, failedMs = 0 } = await evidence.traffic(keyOf(service));
-    if (Math.max(succeededMs, failedMs) > sinceMs - staleMs) {
+    if (Math.max(succeededMs, failedMs) > sinceMs - trafficAgeMaxMs) {
       return prependSymptom(refOf(service), 'was in use, and has no ready pod', markExpected(diagnosis, false));
     }
   }

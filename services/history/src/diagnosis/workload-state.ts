@@ -91,12 +91,12 @@ export function controllerOf({ metadata }: KubeObject) {
 }
 
 /** Returns the object that defines a pod: its Deployment, for example, or the pod itself. */
-export async function sourceOf(evidence: Evidence, object: KubeObject, depthMax = 2): Promise<KubeObject> {
+export async function findSpecOwner(evidence: Evidence, object: KubeObject, depthMax = 2): Promise<KubeObject> {
   const { kind: ownerKind, name = '' } = controllerOf(object) ?? {};
   const kind = [...workloadKinds, 'CronJob' as const].find((candidate) => candidate === ownerKind);
   const owner =
     kind && depthMax > 0 && (await get(evidence, kind, { namespace: object.metadata.namespace ?? '', name }));
-  return owner ? sourceOf(evidence, owner, depthMax - 1) : object;
+  return owner ? findSpecOwner(evidence, owner, depthMax - 1) : object;
 }
 
 function templateOf(object: KubeObject | undefined): PodTemplateSpec | undefined {

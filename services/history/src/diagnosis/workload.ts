@@ -1,7 +1,7 @@
 import type { CronJob, KubeObject, Pod } from '@kubelab/api';
 import { blame, deletionOf } from './blame.js';
 import type { Evidence, Finding } from './contract.js';
-import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf, warningOf } from './findings.js';
+import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf, latestWarning } from './findings.js';
 import { diagnoseStrategy, withStuckPodAdvice } from './held-rollout.js';
 import { isRecentlyCreated } from './on-time.js';
 import { diagnosePods } from './pod.js';
@@ -148,7 +148,7 @@ export async function diagnoseCronJob(evidence: Evidence, cronJob: CronJob): Pro
     .filter(isOwnedBy([cronJob]))
     .sort((a, b) => timeOf(b.metadata.creationTimestamp) - timeOf(a.metadata.creationTimestamp));
   const [job] = jobs;
-  const { message, lastTimestamp } = (await warningOf(evidence, cronJob, /^FailedCreate$/)) ?? {};
+  const { message, lastTimestamp } = (await latestWarning(evidence, cronJob, /^FailedCreate$/)) ?? {};
   if (message !== undefined && !(timeOf(job?.metadata.creationTimestamp) >= timeOf(lastTimestamp)))
     return createFinding(
       'broken',

@@ -53,7 +53,7 @@ export class IncidentArchive implements Part {
   static async open(world: World, directory: string, limits: LogLimits): Promise<IncidentArchive> {
     const archive = new IncidentArchive(world, directory, limits);
     await world.disk.makeDirectory(directory, { private: true });
-    const unreadable: number[] = [];
+    const unreadableIds: number[] = [];
     for (const name of await world.disk.list(directory)) {
       if (name === evictedFile) {
         const [block] = decodeBlocks(await world.disk.readFile(`${directory}/${name}`));
@@ -64,13 +64,13 @@ export class IncidentArchive implements Part {
       const [block] = decodeBlocks<ArchiveEntry & { fromMs: number; toMs: number }>(data);
       archive.#lastId = Math.max(archive.#lastId, Number.parseInt(name, 10));
       if (block === undefined) {
-        unreadable.push(Number.parseInt(name, 10));
+        unreadableIds.push(Number.parseInt(name, 10));
         continue;
       }
       const { summary, marks, mergedInto } = block.head;
       archive.#entries.set(summary.id, { summary, marks, mergedInto, bytes: data.length });
     }
-    for (const id of unreadable) if (id < archive.#lastId) await archive.#remove(id);
+    for (const id of unreadableIds) if (id < archive.#lastId) await archive.#remove(id);
     return archive;
   }
 
@@ -81,11 +81,11 @@ export class IncidentArchive implements Part {
 
   /** Returns the ID of the stored incident into which `id` was finally merged, or `id` itself. */
   resolveMergedId(id: number): number {
-    const visited = new Set([id]);
-    for (const currentId of visited) {
+    const visitedIds = new Set([id]);
+    for (const currentId of visitedIds) {
       const nextId = this.#entries.get(currentId)?.mergedInto;
       if (nextId === undefined || !this.#entries.has(nextId)) return currentId;
-      visited.add(nextId);
+      visitedIds.add(nextId);
     }
     return id;
   }
@@ -156,7 +156,7 @@ export class IncidentArchive implements Part {
     return { bytes, bytesMax: this.#limits.bytesMax, oldestMs: this.entries()[0]?.summary.startMs };
   }
 
-  async tidy(): Promise<void> {
+  async runMaintenance(): Promise<void> {
     const cutoffMs = this.#world.clock.nowMs() - this.#limits.ageMaxMs;
     let { bytes } = this.status();
     const entriesByAge = [...this.#entries.values()].sort((a, b) => a.summary.lastMs - b.summary.lastMs);

@@ -35,7 +35,7 @@ const indirectSymptoms: ReadonlySet<StepKind> = new Set([
   'lease.lost',
 ]);
 
-interface Dependencies extends Pick<EvidenceSource, 'surroundings'> {
+interface Dependencies extends Pick<EvidenceSource, 'loadClusterEvidence'> {
   readonly log: Logger;
   readonly world: World;
   readonly folder: DataFolder;
@@ -68,12 +68,12 @@ export class IncidentUpdater {
   readonly #serialize = createSerialQueue();
 
   constructor(dependencies: Dependencies) {
-    const { world, steps, folder, archive, surroundings } = dependencies;
+    const { world, steps, folder, archive, loadClusterEvidence } = dependencies;
     this.#dependencies = dependencies;
     this.#store = new StepStore(steps, folder);
     this.#tracker = new IncidentTracker({
       readRecords: (sinceMs) => this.#store.read(sinceMs, { cache: true }),
-      surroundings,
+      loadClusterEvidence,
       pause: () => world.timers.sleep(0),
     });
     // The previous process may have exited after storing steps, but before updating the archive.
@@ -123,13 +123,13 @@ export class IncidentUpdater {
 
   /** Returns the availability of the API and Services in a period, independently of incidents. */
   async availability(period: { readonly sinceMs: number; readonly untilMs: number }): Promise<Availability> {
-    const { world, steps, surroundings } = this.#dependencies;
-    const { retainedEvidence, evidenceFromMs } = this.#tracker.startingPoint({
+    const { world, steps, loadClusterEvidence } = this.#dependencies;
+    const { retainedEvidence, evidenceFromMs } = this.#tracker.findStartCheckpoint({
       changedSinceMs: Math.min(period.sinceMs, this.#changedSinceMs),
       quietAtMs: this.#findQuietTimeBefore(period.sinceMs),
     });
     const records = retainedEvidence.records.concat(await this.#store.read(evidenceFromMs, { cache: false }));
-    const evidence = { ...(await surroundings(period)), records, nowMs: world.clock.nowMs() };
+    const evidence = { ...(await loadClusterEvidence(period)), records, nowMs: world.clock.nowMs() };
     const oldestMs = steps.status().oldestMs ?? period.untilMs;
     const requestedSpan = { fromMs: period.sinceMs, toMs: period.untilMs };
     return { ...availabilityIn(evidence, requestedSpan, oldestMs), services: evidence.services };
@@ -151,15 +151,15 @@ export class IncidentUpdater {
     if (this.#activeUntilMs > 0 && !this.#isActive()) this.#asOfMs = nowMs;
     this.#changedSinceMs = Math.min(this.#changedSinceMs, changedMs);
     this.#activeUntilMs = Math.max(this.#activeUntilMs, nowMs + detectionMs);
-    this.#schedule();
+    this.#scheduleUpdate();
   }
 
-  #schedule(): void {
+  #scheduleUpdate(): void {
     if (this.#isClosed) return;
     this.#timer ??= this.#dependencies.world.timers.setTimeout(async () => {
       await Promise.all([this.#enqueueUpdate(), this.#serialize(() => this.#save())]);
       this.#timer = undefined;
-      if (this.#isActive()) this.#schedule();
+      if (this.#isActive()) this.#scheduleUpdate();
       else this.#store.clearCache();
     }, saveEveryMs);
   }
@@ -176,7 +176,7 @@ export class IncidentUpdater {
     const { world, steps, archive, folder, log } = this.#dependencies;
     await this.#store.appendLocal();
     const nowMs = world.clock.nowMs();
-    const startedMs = world.clock.monotonicMs();
+    const startedAtMs = world.clock.monotonicMs();
     // Once the disk accepts records again, recompute the incidents of the disk-full period to remove their
     // warning.
     const fullSinceMs = folder.notStoringSinceMs();
@@ -201,7 +201,7 @@ export class IncidentUpdater {
     if (update.incidents.length > 0 || fullSinceMs !== undefined) {
       this.#activeUntilMs = Math.max(this.#activeUntilMs, nowMs);
     }
-    const tookMs = world.clock.monotonicMs() - startedMs;
+    const tookMs = world.clock.monotonicMs() - startedAtMs;
     log.debug({ records: update.recordCount, tookMs }, 'updated the incidents');
     // An ID that a client has seen must mean the same incident after a crash.
     if (hasNewId) await this.#save();
@@ -214,7 +214,7 @@ export class IncidentUpdater {
     // A sync succeeds even on a full disk, and would wrongly clear the disk problem. Skip it if there is
     // nothing to write.
     if (folder.writeError !== undefined && !archive.hasUnsaved()) return;
-    await folder.tryWrite(() => steps.tidy().then(() => archive.save()));
+    await folder.tryWrite(() => steps.runMaintenance().then(() => archive.save()));
   }
 
   /** Returns a time at which no incident was in progress, before all incidents that a change may affect. */

@@ -1,7 +1,7 @@
 import type { Step } from '@kubelab/telemetry';
 import type { RecorderContext } from '../recorder.js';
 import { heartbeatIntervalMs, type LastRun } from './last-run.js';
-import { signalsTo } from './model/guesses.js';
+import { signalCausesOf } from './model/guesses.js';
 import { componentKindOf } from './model/names.js';
 import { detectionMs } from './model/tolerances.js';
 
@@ -35,16 +35,16 @@ export class DowntimeDetector {
     if (this.#lastRun.wasGraceful) return;
     const { instance } = this.#context.telemetry;
     const text = 'goes down; the components buffer their records until it is back';
-    await this.#recordStep(instance, { ...this.unobservedExit(instance), text, timeMs: this.#estimateExitTimeMs() });
+    await this.#recordStep(instance, { ...this.inferExit(instance), text, timeMs: this.#estimateExitTimeMs() });
   }
 
   /** Returns an inferred exit step for a component that is known to have exited before `detectedAtMs`. */
-  unobservedExit(name: string, detectedAtMs = this.#context.telemetry.journal.run): ExitStep {
+  inferExit(name: string, detectedAtMs = this.#context.telemetry.journal.run): ExitStep {
     return {
       kind: 'component.ended',
       subject: `component/${name}`,
       text: 'goes down at this time or earlier, while history-0 is down',
-      causes: signalsTo(name),
+      causes: signalCausesOf(name),
       earliestMs: this.#lastRun.lastHeartbeatAtMs,
       timeMs: detectedAtMs - 1,
       latestMs: detectedAtMs - 1,
@@ -64,7 +64,7 @@ export class DowntimeDetector {
       if (!this.hasClusterKeptRunning) void this.#recordStep(telemetry.instance, { kind: 'history.resumed', ...step });
       this.hasClusterKeptRunning = true;
     } else if (earlierRun !== undefined && lastHeartbeatAtMs !== undefined && componentKindOf(name) !== undefined)
-      this.#pendingExits.set(name, this.unobservedExit(name, Math.min(startedAtMs, telemetry.journal.run)));
+      this.#pendingExits.set(name, this.inferExit(name, Math.min(startedAtMs, telemetry.journal.run)));
     if (!this.hasClusterKeptRunning && !this.#hasClusterStopped) {
       // Infer a whole-cluster crash only if `kubelab down` was not used and most components have restarted.
       if (!stoppedWithoutDownCommand || this.#pendingExits.size <= sources.list().length / 2) return;

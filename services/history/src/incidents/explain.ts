@@ -103,12 +103,12 @@ export function availabilityIn(
 ): Omit<Availability, 'services'> {
   const model = buildModel(evidence);
   const { api, gateways, services } = measureAvailability(model);
-  const within = (spans: readonly Span[]) =>
+  const intervalsInPeriod = (spans: readonly Span[]) =>
     mergeSpans(spans.filter((span) => overlap(span, period))).map(intervalOf);
   const recordedSpan = { fromMs: Math.min(oldestMs, evidence.nowMs), toMs: evidence.nowMs };
-  const unknown = { state: 'not-observed', evidence: [] } as const;
-  const expiredSpan = { ...unknown, fromMs: 0, toMs: recordedSpan.fromMs };
-  const futureSpan = { ...unknown, fromMs: recordedSpan.toMs, toMs: forever };
+  const notObserved = { state: 'not-observed', evidence: [] } as const;
+  const expiredSpan = { ...notObserved, fromMs: 0, toMs: recordedSpan.fromMs };
+  const futureSpan = { ...notObserved, fromMs: recordedSpan.toMs, toMs: forever };
   const timelineOf = (states: TargetStates) =>
     toTimeline(
       clipStates({ ...states, spans: [expiredSpan, ...clipSpans(states.spans, recordedSpan), futureSpan] }, period),
@@ -116,9 +116,9 @@ export function availabilityIn(
     );
   return {
     api: {
-      noWrites: within(model.api.writes),
-      noReads: within(model.api.reads),
-      unmeasured: within([expiredSpan, ...spansIn(api, 'not-observed')]),
+      noWrites: intervalsInPeriod(model.api.writes),
+      noReads: intervalsInPeriod(model.api.reads),
+      unmeasured: intervalsInPeriod([expiredSpan, ...spansIn(api, 'not-observed')]),
     },
     timelines: [api, ...gateways, ...services.flatMap(({ ports }) => ports)].map(timelineOf),
   };

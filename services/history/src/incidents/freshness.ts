@@ -11,7 +11,7 @@ import { longestTimeoutMs, timingErrorMs } from './model/tolerances.js';
 export class FreshnessMeter {
   readonly #context: RecorderContext;
   readonly #archive: IncidentArchive;
-  readonly #startedMs: number;
+  readonly #startedAtMs: number;
   /** The time of the last step that the previous process stored. */
   readonly #resumedFromMs: number;
   /** The known components whose journals have not been opened since this process started. */
@@ -21,8 +21,8 @@ export class FreshnessMeter {
   constructor(context: RecorderContext, steps: SegmentLog, archive: IncidentArchive) {
     this.#context = context;
     this.#archive = archive;
-    this.#startedMs = context.world.clock.nowMs();
-    this.#resumedFromMs = steps.segments().at(-1)?.toMs || this.#startedMs;
+    this.#startedAtMs = context.world.clock.nowMs();
+    this.#resumedFromMs = steps.segments().at(-1)?.toMs || this.#startedAtMs;
     this.#pendingSources = new Set(
       context.sources
         .list()
@@ -37,17 +37,17 @@ export class FreshnessMeter {
     this.#oldestSourceStartMs = Math.min(this.#oldestSourceStartMs, sourceStartedMs);
   }
 
-  /** `updatedMs` is the time up to which the reports reflect the stored steps. */
-  read(updatedMs: number): Freshness {
+  /** `updatedUntilMs` is the time up to which the reports reflect the stored steps. */
+  read(updatedUntilMs: number): Freshness {
     const { world, folder, sources, progress } = this.#context;
     const nowMs = world.clock.nowMs();
-    const isStarting = nowMs < this.#startedMs + timingErrorMs;
+    const isStarting = nowMs < this.#startedAtMs + timingErrorMs;
     const isResuming = sources
       .list()
       .some(({ name, client }) => this.#pendingSources.has(name) && (isStarting || client.connected));
     const diskFullSinceMs = folder.notStoringSinceMs();
     const asOfMs = Math.min(
-      updatedMs,
+      updatedUntilMs,
       progress.oldestWaitingMs(),
       diskFullSinceMs ?? nowMs,
       isResuming ? this.#resumedFromMs : nowMs,

@@ -23,14 +23,14 @@ export interface LastRun {
  * Determines how the previous process exited from the marker files "running" and "stopped". Then writes
  * heartbeats to "running" until stop() replaces it with "stopped".
  */
-export async function takeOverRun({ world, folder, telemetry, compose }: RecorderContext): Promise<{
+export async function startRunTracking({ world, folder, telemetry, compose }: RecorderContext): Promise<{
   readonly lastRun: LastRun;
   stop(): Promise<void>;
 }> {
   const { disk, timers } = world;
-  const [runningPath, stopped] = [`${folder.path}/running`, `${folder.path}/stopped`];
+  const [runningPath, stoppedPath] = [`${folder.path}/running`, `${folder.path}/stopped`];
   const wasGraceful = !(await disk.exists(runningPath));
-  const path = wasGraceful ? stopped : runningPath;
+  const path = wasGraceful ? stoppedPath : runningPath;
   const markerText = (await disk.exists(path)) ? Buffer.from(await disk.readFile(path)).toString() : '';
   const [heartbeatTime, container] = markerText.split(' ');
   const formatNow = () => String(Math.round(telemetry.tracer.nowMs()));
@@ -39,14 +39,14 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
     await disk.writeFileAtomic(runningPath, `${formatNow()} ${compose?.container ?? ''}`);
     heartbeatFile = await disk.open(runningPath);
   });
-  let writing: Promise<unknown> | undefined;
+  let pendingWrite: Promise<unknown> | undefined;
   const writeHeartbeat = () => {
     // An overwrite succeeds even on a full disk, and would wrongly clear the disk problem, so skip it.
     if (folder.writeError !== undefined) return;
-    writing ??= folder
+    pendingWrite ??= folder
       .tryWrite(async () => heartbeatFile?.write(0, [Buffer.from(formatNow())]))
       .finally(() => {
-        writing = undefined;
+        pendingWrite = undefined;
       });
   };
   const timer = timers.setInterval(writeHeartbeat, heartbeatIntervalMs);
@@ -58,10 +58,10 @@ export async function takeOverRun({ world, folder, telemetry, compose }: Recorde
     },
     stop: async () => {
       timer.cancel();
-      await writing;
+      await pendingWrite;
       await heartbeatFile?.close();
       await folder.tryWrite(() => disk.remove(runningPath));
-      await folder.tryWrite(() => disk.writeFileAtomic(stopped, `${formatNow()} ${compose?.container ?? ''}`));
+      await folder.tryWrite(() => disk.writeFileAtomic(stoppedPath, `${formatNow()} ${compose?.container ?? ''}`));
     },
   };
 }

@@ -43,7 +43,7 @@ export async function recordIncidents(
     steps: stepLog,
     archive,
     log: context.telemetry.log,
-    surroundings: createEvidenceLoader(context, stepLog, otherRecorders),
+    loadClusterEvidence: createEvidenceLoader(context, stepLog, otherRecorders),
   });
   const freshnessMeter = new FreshnessMeter(context, stepLog, archive);
   context.progress.onStored((lane, fromMs) => {
@@ -124,7 +124,7 @@ function createEvidenceLoader(
   context: RecorderContext,
   stepLog: SegmentLog,
   otherRecorders: readonly Recorder[],
-): EvidenceSource['surroundings'] {
+): EvidenceSource['loadClusterEvidence'] {
   const { folder, gaps, sources } = context;
   return async (period) => ({
     services: [],

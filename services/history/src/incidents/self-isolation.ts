@@ -6,13 +6,13 @@ import { fallbackCause } from './model/guesses.js';
  * Records the periods in which the history service (history-0) cannot reach any other component. Such a
  * period counts as a failure of history-0, not of the other components.
  */
-export class SelfIsolation {
-  readonly #self: string;
+export class IsolationRecorder {
+  readonly #instance: string;
   readonly #recordStep: RecordStep;
   #isRecorded = false;
 
-  constructor(self: string, recordStep: RecordStep) {
-    this.#self = self;
+  constructor(instance: string, recordStep: RecordStep) {
+    this.#instance = instance;
     this.#recordStep = recordStep;
   }
 
@@ -20,8 +20,8 @@ export class SelfIsolation {
   begin(lostAtMs: number): void {
     if (this.#isRecorded) return;
     this.#isRecorded = true;
-    const subject = `component/${this.#self}` as const;
-    void this.#recordStep(this.#self, {
+    const subject = `component/${this.#instance}` as const;
+    void this.#recordStep(this.#instance, {
       kind: 'component.silent',
       subject,
       text: 'cannot reach any other component, so it is probably disconnected from the network',
@@ -36,8 +36,8 @@ export class SelfIsolation {
   end(): void {
     if (!this.#isRecorded) return;
     this.#isRecorded = false;
-    const subject = `component/${this.#self}` as const;
-    void this.#recordStep(this.#self, {
+    const subject = `component/${this.#instance}` as const;
+    void this.#recordStep(this.#instance, {
       kind: 'component.answering',
       subject,
       text: 'reaches other components again',

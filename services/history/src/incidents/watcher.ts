@@ -3,10 +3,10 @@ import { limits } from '@kubelab/wire';
 import { waitForAbort, type Timer } from '@kubelab/world';
 import type { RecorderContext, Source } from '../recorder.js';
 import { DowntimeDetector, type ExitStep, type RecordStep } from './downtime.js';
-import { takeOverRun } from './last-run.js';
-import { fallbackCause, signalsTo } from './model/guesses.js';
+import { startRunTracking } from './last-run.js';
+import { fallbackCause, signalCausesOf } from './model/guesses.js';
 import { recordReconfigurations } from './reconfigurations.js';
-import { SelfIsolation } from './self-isolation.js';
+import { IsolationRecorder } from './self-isolation.js';
 
 /**
  * An unresponsive component is recorded after this delay, during which history-0 determines whether it is
@@ -51,18 +51,18 @@ export async function watchSources(
   { store, earlierRun, openSubjects, isExitKnown }: WatcherDependencies,
 ): Promise<Watcher> {
   const { world, telemetry, sources } = context;
-  const { instance: self, tracer } = telemetry;
+  const { instance: ownName, tracer } = telemetry;
   const record: RecordStep = (instance, step) =>
     store({ ...step, instance, timeMs: step.timeMs ?? tracer.nowMs() });
-  const subject = `component/${self}` as const;
-  const run = await takeOverRun(context);
+  const subject = `component/${ownName}` as const;
+  const run = await startRunTracking(context);
   const downtime = new DowntimeDetector(context, run.lastRun, record);
   await downtime.recordOwnExit();
   const recordReconfiguration = await recordReconfigurations(context, record, openSubjects);
-  const isolation = new SelfIsolation(self, record);
+  const isolation = new IsolationRecorder(ownName, record);
   const watches = new Set<SourceWatch>();
-  const watching = sources.runForEach(async (source) => {
-    if (source.name === self) return;
+  const watchTask = sources.runForEach(async (source) => {
+    if (source.name === ownName) return;
     const watch = new SourceWatch(context, source, { record, isolation });
     watches.add(watch);
     const additionRecorded = recordReconfiguration(source.name, 'added');
@@ -79,7 +79,7 @@ export async function watchSources(
       for (const watch of initialWatches) {
         if (!watches.has(watch) || earlierRun(watch.name) === undefined || !watch.isMissing) continue;
         if (watch.isRefusing && downtime.hasClusterKeptRunning)
-          watch.recordUnobservedExit(downtime.unobservedExit(watch.name));
+          watch.recordUnobservedExit(downtime.inferExit(watch.name));
         else if (afterMs > missingAfterMs.refusing) watch.recordMissing();
       }
     }, afterMs),
@@ -88,15 +88,15 @@ export async function watchSources(
   return {
     onJournalOpened: (name, startedAtMs) => {
       const isAlreadyKnown = downtime.hasClusterKeptRunning && isExitKnown(name);
-      if (!runBySource.has(name) && name !== self && !isAlreadyKnown) downtime.onJournalOpened(name, startedAtMs, earlierRun(name));
+      if (!runBySource.has(name) && name !== ownName && !isAlreadyKnown) downtime.onJournalOpened(name, startedAtMs, earlierRun(name));
       if (runBySource.has(name) && runBySource.get(name) !== startedAtMs)
         for (const watch of watches) if (watch.name === name) watch.onRestarted(startedAtMs);
       runBySource.set(name, startedAtMs);
     },
     stop: async () => {
       for (const timer of missingChecks) timer.cancel();
-      await watching;
-      await record(self, { kind: 'history.stopped', subject, text: 'stops as part of a cluster shutdown' });
+      await watchTask;
+      await record(ownName, { kind: 'history.stopped', subject, text: 'stops as part of a cluster shutdown' });
       await run.stop();
     },
   };
@@ -110,7 +110,7 @@ class SourceWatch {
   readonly #context: RecorderContext;
   readonly #source: Source;
   readonly #recordStep: (step: StepWithout<'subject', ComponentStep>) => void;
-  readonly #isolation: SelfIsolation;
+  readonly #isolation: IsolationRecorder;
   readonly #subject: Subject<'component'>;
   #state: 'unknown' | 'connected' | 'cut' | 'leaving' | 'silent' | 'ended' = 'unknown';
   #lostAtMs = 0;
@@ -126,7 +126,7 @@ class SourceWatch {
   constructor(
     context: RecorderContext,
     source: Source,
-    { record, isolation }: { record: RecordStep; isolation: SelfIsolation },
+    { record, isolation }: { record: RecordStep; isolation: IsolationRecorder },
   ) {
     this.#context = context;
     this.#isolation = isolation;
@@ -134,13 +134,13 @@ class SourceWatch {
     this.#subject = `component/${source.name}`;
     this.#recordStep = (step) => void record(source.name, { ...step, subject: this.#subject });
     if (source.client.connected) this.#onOpened();
-    const unfollow = source.onConnectionChange((event, machine) => {
+    const unsubscribe = source.onConnectionChange((event, machine) => {
       if (event === 'opened') this.#onOpened();
       else if (event === 'refused') this.#onRefused(machine);
       else this.#onLost(event);
     });
     this.stop = () => {
-      unfollow();
+      unsubscribe();
       this.#confirmTimer?.cancel();
     };
   }
@@ -162,9 +162,9 @@ class SourceWatch {
    * Records the exit of the previous process if the component restarted so quickly that no connection was
    * refused.
    */
-  onRestarted(startedMs: number): void {
+  onRestarted(startedAtMs: number): void {
     // An etcd member without data reopens its port while it starts. That is not a second exit.
-    const wasStarting = this.#hasExited && this.#lostAtMs > startedMs;
+    const wasStarting = this.#hasExited && this.#lostAtMs > startedAtMs;
     if (!this.#isExitRecorded && !wasStarting)
       this.#recordExit('goes down: its connection is lost, and it has restarted', this.#lostAtMs);
     this.#hasExited = false;
@@ -219,7 +219,7 @@ class SourceWatch {
     this.#recordStep({
       kind: 'component.silent',
       text: 'stops responding, and does not close its connections',
-      causes: signalsTo(this.name),
+      causes: signalCausesOf(this.name),
       timeMs: this.#lostAtMs,
       earliestMs: this.#lostAtMs - limits.quietMs,
       inferred: true,
@@ -247,10 +247,10 @@ class SourceWatch {
   #recordExit(text: string, timeMs: number | undefined): void {
     this.#isExitRecorded = true;
     this.#hasExited = true;
-    const selfReported = (['component.failed', 'component.stopping'] as const).map(
+    const reportedCauses = (['component.failed', 'component.stopping'] as const).map(
       (kind): StepCause => ({ kind, subject: this.#subject, otherwise: true }),
     );
-    const causes = [...selfReported, ...signalsTo(this.name)];
+    const causes = [...reportedCauses, ...signalCausesOf(this.name)];
     this.#recordStep({ kind: 'component.ended', text, causes, timeMs, machine: this.#deadMachine });
   }
 }

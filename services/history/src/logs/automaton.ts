@@ -6,7 +6,7 @@ import type { TimeSlicer } from './pace.js';
 /** With more states than this the table is cleared. */
 const statesMax = 512;
 /** Special table entries that are not states. */
-const unknown = 0;
+const unknownEntry = 0;
 const matchEntry = -1;
 const noMatchEntry = -2;
 /** The state at the beginning of a line. */
@@ -88,7 +88,7 @@ export class Automaton {
   }
 
   #reset(): void {
-    if (this.#states.size > 0) this.#table.fill(unknown);
+    if (this.#states.size > 0) this.#table.fill(unknownEntry);
     this.#stateIds.clear();
     this.#states.clear();
     this.#idOf(this.#dfa.start({ context: () => beginningOfText }, 0));
@@ -108,18 +108,18 @@ function scanWithTable(table: Int16Array, scan: Scan): void {
   const { length } = body;
   while (scan.offset < length) {
     let { offset, state } = scan;
-    let entry = unknown;
+    let entry = unknownEntry;
     for (; offset < length; offset++) {
-      entry = table[(state << 8) | (body[offset] ?? 0)] ?? unknown;
+      entry = table[(state << 8) | (body[offset] ?? 0)] ?? unknownEntry;
       // Most bytes leave the state as it is. This branch looks redundant, but the CPU predicts it, and
       // starts the next lookup without waiting for this one.
       if (entry === state) continue;
-      if (entry <= unknown) break;
+      if (entry <= unknownEntry) break;
       state = entry;
     }
     scan.offset = offset;
     scan.state = state;
-    if (entry >= unknown) return;
+    if (entry >= unknownEntry) return;
     endLine(scan, entry === matchEntry);
   }
 }

@@ -7,7 +7,7 @@ import { parseInstanceName } from '@kubelab/topology';
 import type { BlockHead } from '../storage/block.js';
 
 export const newline = 10;
-const zero = '0'.charCodeAt(0);
+const zeroCharCode = '0'.charCodeAt(0);
 
 export interface ComponentOrigin {
   /** The instance, such as `scheduler-0`. */
@@ -37,7 +37,7 @@ export function kindOf(instance: string): string {
 /** Reads the time of the line that begins at `start`. */
 export function timeAt(body: Buffer, start: number): number {
   let timeMs = 0;
-  for (let at = start; at < start + timeDigits; at++) timeMs = timeMs * 10 + ((body[at] ?? zero) - zero);
+  for (let at = start; at < start + timeDigits; at++) timeMs = timeMs * 10 + ((body[at] ?? zeroCharCode) - zeroCharCode);
   return timeMs;
 }
 

@@ -36,7 +36,7 @@ export class NewestLines {
   }
 
   /** Whether lines of this period may change the result. */
-  wants({ fromMs, toMs }: { readonly fromMs: number; readonly toMs: number }): boolean {
+  mayInclude({ fromMs, toMs }: { readonly fromMs: number; readonly toMs: number }): boolean {
     return toMs >= (this.#cutoff?.[0] ?? 0) && fromMs <= (this.#beforeKey?.[0] ?? fromMs);
   }
 
@@ -66,10 +66,10 @@ export class NewestLines {
 
   #trim(): void {
     const { linesMax, bytesMax } = this.#limits;
-    const sorted = this.#candidates.sort((a, b) => compareKeys(b.key, a.key));
+    const newestFirst = this.#candidates.sort((a, b) => compareKeys(b.key, a.key));
     this.#candidates = [];
     this.#bytes = 0;
-    for (const candidate of sorted) {
+    for (const candidate of newestFirst) {
       if (this.#candidates.length >= linesMax || this.#bytes + candidate.bytes > bytesMax) {
         this.#cutoff = candidate.key;
         return;

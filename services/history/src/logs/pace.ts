@@ -1,7 +1,7 @@
 import { WireError } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 
-const turnMs = 10;
+const sliceMs = 10;
 
 /** Divides long work into time slices, so that history-0 can store data and answer queries in between. */
 export class TimeSlicer {
@@ -12,7 +12,7 @@ export class TimeSlicer {
   constructor(world: Pick<World, 'clock' | 'timers'>, signal: AbortSignal) {
     this.#world = world;
     this.#signal = signal;
-    this.#sliceEndMs = world.clock.monotonicMs() + turnMs;
+    this.#sliceEndMs = world.clock.monotonicMs() + sliceMs;
   }
 
   /** Whether the time slice is used up or the signal has aborted. The caller must then await pause(). */
@@ -24,6 +24,6 @@ export class TimeSlicer {
   async pause(): Promise<void> {
     await new Promise<void>((resolve) => this.#world.timers.setImmediate(resolve));
     if (this.#signal.aborted) throw new WireError('canceled', 'the search was canceled');
-    this.#sliceEndMs = this.#world.clock.monotonicMs() + turnMs;
+    this.#sliceEndMs = this.#world.clock.monotonicMs() + sliceMs;
   }
 }

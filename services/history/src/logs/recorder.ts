@@ -3,7 +3,7 @@ import type { Recorder, RecorderContext } from '../recorder.js';
 import { collectContainerLogs } from './collector.js';
 import { startExport } from './export/exporter.js';
 import { kindOf } from './lines.js';
-import { search } from './search.js';
+import { searchLogs } from './search.js';
 import { LogStore } from './store.js';
 
 /**
@@ -22,20 +22,20 @@ export async function recordLogs(context: RecorderContext): Promise<Recorder> {
   const collectionTask = context.sources.runForEach(async (source) => {
     if (kindOf(source.name) === 'kubelet') await collectContainerLogs(context, store, source);
   });
-  let searches = 0;
+  let activeSearches = 0;
   return {
     lanes: { logs: store.componentSink },
     methods: {
       logs: async (query) => {
-        if (searches >= searchesMax)
+        if (activeSearches >= searchesMax)
           throw new WireError('resourceExhausted', `${searchesMax} searches are running; try again`, {
             retryable: true,
           });
-        searches += 1;
+        activeSearches += 1;
         try {
-          return await search(context, store, query);
+          return await searchLogs(context, store, query);
         } finally {
-          searches -= 1;
+          activeSearches -= 1;
         }
       },
     },

@@ -4,7 +4,7 @@ import type { TimeSlicer } from './pace.js';
 import type { Selection } from './selection.js';
 
 /** The origin cache is cleared when its keys have this many characters in total. */
-const verdictsLengthMax = 2 ** 20;
+const originCacheLengthMax = 2 ** 20;
 
 export interface BlockMatches {
   readonly origin: Origin;
@@ -20,8 +20,8 @@ export class Scanner {
    * Parsed origins (containers or components), keyed by their JSON. Null if the query does not select the
    * origin, or the user may not read its logs.
    */
-  readonly #verdicts = new Map<string, Origin | null>();
-  #verdictsLength = 0;
+  readonly #originCache = new Map<string, Origin | null>();
+  #originCacheLength = 0;
 
   constructor(selection: Selection, slicer: TimeSlicer) {
     this.selection = selection;
@@ -37,7 +37,7 @@ export class Scanner {
     const originJson = body.toString('utf8', 0, firstLineStart);
     // Lines that the user may not read are not searched at all. Otherwise the duration of a search would
     // reveal their content.
-    const origin = this.#verdicts.has(originJson) ? this.#verdicts.get(originJson) : await this.#checkOrigin(originJson);
+    const origin = this.#originCache.has(originJson) ? this.#originCache.get(originJson) : await this.#checkOrigin(originJson);
     if (!origin) return undefined;
     let lineStarts = await matcher(body, Math.max(from, firstLineStart), this.#slicer);
     if (head.fromMs < sinceMs || head.toMs > untilMs)
@@ -47,13 +47,13 @@ export class Scanner {
 
   async #checkOrigin(originJson: string): Promise<Origin | null> {
     const origin: Origin = JSON.parse(originJson);
-    const verdict = this.selection.selects(origin) && (await this.selection.mayRead(origin)) ? origin : null;
-    if (this.#verdictsLength > verdictsLengthMax) {
-      this.#verdicts.clear();
-      this.#verdictsLength = 0;
+    const visibleOrigin = this.selection.selects(origin) && (await this.selection.mayRead(origin)) ? origin : null;
+    if (this.#originCacheLength > originCacheLengthMax) {
+      this.#originCache.clear();
+      this.#originCacheLength = 0;
     }
-    this.#verdicts.set(originJson, verdict);
-    this.#verdictsLength += originJson.length;
-    return verdict;
+    this.#originCache.set(originJson, visibleOrigin);
+    this.#originCacheLength += originJson.length;
+    return visibleOrigin;
   }
 }

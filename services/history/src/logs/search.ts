@@ -9,7 +9,7 @@ import { type Origin, type PodOrigin, timeAt } from './lines.js';
 import { type LineKey, NewestLines } from './newest.js';
 import { TimeSlicer } from './pace.js';
 import { Scanner } from './scanner.js';
-import { type Selection, selectionOf } from './selection.js';
+import { type Selection, parseSelection } from './selection.js';
 import type { LogOffset, LogStore } from './store.js';
 
 const linesDefault = 1_000;
@@ -30,7 +30,7 @@ type Histogram = NonNullable<LogResponse['histogram']> & { readonly counts: numb
  * Handles the `history.logs` RPC. Returns a page of the newest matching lines or, if the request has `after`,
  * the lines stored since that position.
  */
-export async function search(
+export async function searchLogs(
   { world, gaps }: Pick<RecorderContext, 'world' | 'gaps'>,
   store: LogStore,
   query: Query,
@@ -42,11 +42,11 @@ export async function search(
   };
   const { after, before } = readPaging(fields, store);
   const histogram = createHistogram(fields, world.clock.nowMs());
-  const selection = await selectionOf(query);
+  const selection = await parseSelection(query);
   const scanner = new Scanner(selection, new TimeSlicer(world, signal));
   const endOffsets = store.endOffsets();
   const newestLines = after === undefined ? new NewestLines(limits, before) : undefined;
-  await scan(store, scanner, endOffsets, { newestLines, histogram });
+  await scanSegments(store, scanner, endOffsets, { newestLines, histogram });
   const commonFields = { histogram, gaps: await findReadableGaps(gaps, selection) };
   if (newestLines !== undefined) {
     const { lines, older } = newestLines.result();
@@ -61,7 +61,7 @@ export async function search(
  * Reads the segments up to `endOffsets`, newest first. Unless a histogram is requested, segments that cannot
  * contribute to the page are skipped.
  */
-async function scan(
+async function scanSegments(
   { parts }: LogStore,
   scanner: Scanner,
   endOffsets: readonly LogOffset[],
@@ -78,10 +78,10 @@ async function scan(
   );
   segments.sort((a, b) => b.segment.toMs - a.segment.toMs || b.segment.number - a.segment.number);
   for (const { log, segment, end } of segments) {
-    if (histogram === undefined && !newestLines?.wants(segment)) continue;
+    if (histogram === undefined && !newestLines?.mayInclude(segment)) continue;
     for (const block of (await log.read(segment, 0, selection.maySelect)).reverse()) {
       if (segment.number === end?.segment && block.start >= end.block) continue;
-      const mayBeOnPage = newestLines?.wants(block.head);
+      const mayBeOnPage = newestLines?.mayInclude(block.head);
       const hits = mayBeOnPage || histogram !== undefined ? await scanner.findMatches(block) : undefined;
       if (hits === undefined) continue;
       if (mayBeOnPage) newestLines?.add(block, hits);

@@ -37,14 +37,14 @@ export const selectAll: Selection = {
 };
 
 /** Throws WireError if the filter is invalid, or names something that the reader may not see. */
-export async function selectionOf({ fields, reader }: Query): Promise<Selection> {
+export async function parseSelection({ fields, reader }: Query): Promise<Selection> {
   const readFilterField = (name: string) => readString(fields, name) || undefined;
   const [namespace, pod, container, node, owner, selector] = podFields.map(readFilterField);
   const component = readFilterField('component');
   const requirements = parseSelector(selector ?? '');
-  const matcher = textMatcher(readFilterField('grep'), readFilterField('traceId'));
+  const matcher = createTextMatcher(readFilterField('grep'), readFilterField('traceId'));
   const { sinceMs = 0, untilMs = Number.POSITIVE_INFINITY } = readPeriod(fields);
-  const sourceType = subjectOf(readFilterField('of'), {
+  const sourceType = resolveSourceType(readFilterField('of'), {
     pods: podFields.some((name) => readFilterField(name) !== undefined),
     components: component !== undefined,
   });
@@ -83,13 +83,13 @@ function createOriginFilter(name: string | undefined): BlockFilter | undefined {
   return (data, bodyOffset) => data.toString('utf8', bodyOffset, data.indexOf(newline, bodyOffset)).includes(json);
 }
 
-function subjectOf(sourceType: string | undefined, isFilteredBy: Record<LogPart['sourceType'], boolean>): Selection['sourceType'] {
+function resolveSourceType(sourceType: string | undefined, isFilteredBy: Record<LogPart['sourceType'], boolean>): Selection['sourceType'] {
   if (sourceType !== undefined && sourceType !== 'pods' && sourceType !== 'components')
     throw new WireError('invalidArgument', `'of' must be "pods" or "components"`);
-  const subjects = (['pods', 'components'] as const).filter((subject) => subject === sourceType || isFilteredBy[subject]);
-  if (subjects.length > 1)
+  const types = (['pods', 'components'] as const).filter((type) => type === sourceType || isFilteredBy[type]);
+  if (types.length > 1)
     throw new WireError('invalidArgument', 'a filter selects either pods or components, not both');
-  return subjects[0];
+  return types[0];
 }
 
 function parseSelector(selector: string): Requirement[] {
@@ -101,7 +101,7 @@ function parseSelector(selector: string): Requirement[] {
   }
 }
 
-function textMatcher(grep = '', traceId: string | undefined): Matcher {
+function createTextMatcher(grep = '', traceId: string | undefined): Matcher {
   const matcher = compileMatcher(grep);
   if (traceId === undefined) return matcher;
   if (!/^[0-9a-f]{32}$/i.test(traceId))

@@ -31,7 +31,7 @@ export async function recordMessages({ world, folder }: RecorderContext): Promis
   const elections = await openLog('elections', electionsShare);
   const lastMessages = await openLog('last-messages', lastMessagesShare);
   return {
-    lanes: { elections: sinkOf(elections), lastMessages: sinkOf(lastMessages) },
+    lanes: { elections: createSink(elections), lastMessages: createSink(lastMessages) },
     methods: {
       messages: async (query): Promise<StoredMessages> => {
         query.reader.requireOperator('messages');
@@ -48,7 +48,7 @@ export async function recordMessages({ world, folder }: RecorderContext): Promis
   };
 }
 
-function sinkOf(log: TaggedLog<MessagesHead>): LaneSink {
+function createSink(log: TaggedLog<MessagesHead>): LaneSink {
   return {
     cursor: (source) => log.cursor(source),
     append: (head, body) => {

@@ -1,6 +1,6 @@
 import type { EndpointSlice } from '@kubelab/api';
 import type { Backends } from '@kubelab/history/availability';
-import { serviceOf } from '../diagnosis/endpoints.js';
+import { serviceKeyOf } from '../diagnosis/endpoints.js';
 
 /**
  * Limits on the number of Services and of changes per Service. The least recently changed Services are
@@ -41,7 +41,7 @@ export class BackendSeries {
 
   updateSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
     const { name, namespace } = slice.metadata;
-    const service = serviceOf(slice);
+    const service = serviceKeyOf(slice);
     const { slices, points } = this.#touchEntry(service);
     const readyEndpoints = (slice.endpoints ?? [])
       .filter(({ conditions }) => conditions?.ready !== false)
@@ -63,7 +63,7 @@ export class BackendSeries {
   }
 
   /** Returns the changes in a period, and the last one before it. */
-  within(service: string, period: { readonly sinceMs: number; readonly untilMs: number }): Backends[] {
+  changesIn(service: string, period: { readonly sinceMs: number; readonly untilMs: number }): Backends[] {
     return (this.#entries.get(service)?.points ?? []).filter(
       ({ timeMs }, index, all) =>
         timeMs <= period.untilMs && (all[index + 1]?.timeMs ?? period.sinceMs) >= period.sinceMs,

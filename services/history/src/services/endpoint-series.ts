@@ -1,6 +1,6 @@
 import type { EndpointSlice } from '@kubelab/api';
 import type { ServiceAvailability } from '@kubelab/history/availability';
-import { readyEndpointNames, serviceOf } from '../diagnosis/endpoints.js';
+import { readyEndpointNames, serviceKeyOf } from '../diagnosis/endpoints.js';
 
 /**
  * Limits on the number of Services and of changes per Service. The least recently changed Services are
@@ -45,7 +45,7 @@ export class EndpointSeries {
   }
 
   updateSlice(slice: EndpointSlice, timeMs: number, isDeleted: boolean): void {
-    const service = serviceOf(slice);
+    const service = serviceKeyOf(slice);
     const entry = this.#touchEntry(service);
     if (isDeleted) entry.slices.delete(slice.metadata.name);
     else entry.slices.set(slice.metadata.name, readyEndpointNames(slice));
@@ -65,7 +65,7 @@ export class EndpointSeries {
   }
 
   /** Returns each Service's changes in a period, preceded by its last change before the period. */
-  within({ sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number }): Map<string, Point[]> {
+  changesIn({ sinceMs, untilMs }: { readonly sinceMs: number; readonly untilMs: number }): Map<string, Point[]> {
     const pointsByService = new Map<string, Point[]>();
     for (const [service, { points }] of this.#entries) {
       const lastEarlierIndex = points.findLastIndex(({ timeMs }) => timeMs < sinceMs);

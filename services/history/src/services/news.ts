@@ -54,8 +54,8 @@ function requestCheck(
     watch.scheduleCheck(target, timeMs);
 }
 
-export function handleObjectUpdate({ endpoints, traffic, watch }: HandlerState, sighting: ObjectUpdate): void {
-  const { object, timeMs, isDeleted, isFromList } = sighting;
+export function handleObjectUpdate({ endpoints, traffic, watch }: HandlerState, update: ObjectUpdate): void {
+  const { object, timeMs, isDeleted, isFromList } = update;
   const hadPods = (service: string) => endpoints.historyOf(service).some(({ ready }) => ready > 0);
   const kind = workloadKinds.find((known) => known === object.kind);
   if (object.kind === 'Service') {

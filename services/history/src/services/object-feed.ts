@@ -40,7 +40,7 @@ export class ObjectFeed {
   readonly #client: Client;
   readonly #knownByKind: ReadonlyMap<KindInfo, Map<string, KnownObject>>;
   readonly #onUpdate: (update: ObjectUpdate) => void;
-  #timer: Timer | undefined;
+  #listTimer: Timer | undefined;
 
   constructor(
     context: RecorderContext,
@@ -59,14 +59,14 @@ export class ObjectFeed {
     await this.#context.sources.runForEach(async ({ name, onConnectionChange, stopSignal }) => {
       if (!name.startsWith('apiserver')) return;
       this.#scheduleList();
-      const stop = onConnectionChange((event) => event !== 'refused' && this.#scheduleList());
+      const unsubscribe = onConnectionChange((event) => event !== 'refused' && this.#scheduleList());
       await waitForAbort(stopSignal);
-      stop();
+      unsubscribe();
     });
-    this.#timer?.cancel();
+    this.#listTimer?.cancel();
   }
 
-  take(foundChange: StoredChange): void {
+  handleChange(foundChange: StoredChange): void {
     const { group, resource, revision, timeMs, type } = foundChange.change;
     for (const [kind, knownObjects] of this.#knownByKind) {
       if (kind.resource !== resource || kind.group !== group) continue;
@@ -91,8 +91,8 @@ export class ObjectFeed {
   #scheduleList(): void {
     const { world, stopping, telemetry } = this.#context;
     if (stopping.aborted) return;
-    this.#timer ??= world.timers.setTimeout(() => {
-      this.#timer = undefined;
+    this.#listTimer ??= world.timers.setTimeout(() => {
+      this.#listTimer = undefined;
       this.#list().catch((error: unknown) => {
         if (stopping.aborted) return;
         if (!(error instanceof ApiError)) throw error;

@@ -2,7 +2,7 @@
 // should become an incident.
 
 import type { Finding, Ref, Traffic } from '../diagnosis/contract.js';
-import { keepsFailing, sameMomentMs, staleMs } from '../diagnosis/observed-traffic.js';
+import { keepsFailing, timingToleranceMs, trafficAgeMaxMs } from '../diagnosis/observed-traffic.js';
 import { nameOf } from '../diagnosis/words.js';
 import type { Outage } from './outage-steps.js';
 
@@ -42,7 +42,7 @@ export function detectOutage(finding: Finding, context: OutageContext): Outage |
   const [text, sinceMs] = findSymptom(finding, context) ?? [];
   if (sinceMs === undefined) return undefined;
   const title = `${nameOf(target)} ${text}`;
-  const outage = { target, title, sinceMs, finding: withoutOldSuspects(finding, context) };
+  const outage = { target, title, sinceMs, finding: dropOldInferredCauses(finding, context) };
   return mayBeRestarting(outage, context) ? undefined : outage;
 }
 
@@ -60,7 +60,7 @@ function mayBeRestarting({ sinceMs, finding }: Outage, context: OutageContext): 
  * Drops inferred causes that predate the traffic data, because it is unknown whether connections succeeded
  * after those changes.
  */
-function withoutOldSuspects(finding: Finding, { traffic, trafficSinceMs = 0 }: OutageContext): Finding {
+function dropOldInferredCauses(finding: Finding, { traffic, trafficSinceMs = 0 }: OutageContext): Finding {
   if (finding.symptom === 'noPod' || traffic.failures === undefined) return finding;
   const changes = finding.changes.filter(({ isInferred, timeMs }) => !isInferred || timeMs >= trafficSinceMs);
   return { ...finding, changes };
@@ -89,7 +89,7 @@ function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
     if (state !== 'broken') return undefined;
     // Without failed connections, report an outage only if a recent change made the Service unreachable.
     const isNewlyBlocked =
-      lastChange !== undefined && lastChange.timeMs >= suspectedSinceMs - sameMomentMs && traffic.failures === undefined;
+      lastChange !== undefined && lastChange.timeMs >= suspectedSinceMs - timingToleranceMs && traffic.failures === undefined;
     return [text, failingSinceMs ?? (isNewlyBlocked ? lastChange.timeMs : undefined)];
   }
   if (state === 'broken') return [text, endpointsLostAtMs ?? failingSinceMs];
@@ -100,7 +100,7 @@ function serviceSymptom(finding: Finding, context: OutageContext): Symptom {
   }
   // Scaling to zero is an outage only if the Service has clients. A recent success also shows that, because
   // refused connections are not always counted.
-  const hadClients = failingSinceMs !== undefined || (traffic.succeededMs ?? 0) > (endpointsLostAtMs ?? nowMs) - sameMomentMs;
+  const hadClients = failingSinceMs !== undefined || (traffic.succeededMs ?? 0) > (endpointsLostAtMs ?? nowMs) - timingToleranceMs;
   const isDeletion = lastChange?.fields.every(({ field }) => field.endsWith('deletionTimestamp')) ?? true;
   return hadClients && !isDeletion ? [text, endpointsLostAtMs] : undefined;
 }
@@ -114,7 +114,7 @@ function failsClients(
   if (followsFault || endpointsLostAtMs === undefined || succeededMs === undefined) return false;
   // Connections that the kernel refuses for a Service without endpoints are not counted, so traffic just
   // before the loss also indicates clients.
-  if (succeededMs <= endpointsLostAtMs - (failures === undefined ? sameMomentMs : staleMs)) return false;
+  if (succeededMs <= endpointsLostAtMs - (failures === undefined ? timingToleranceMs : trafficAgeMaxMs)) return false;
   // Terminating pods serve until they exit.
   return (keepsFailing(traffic) && !isExpected) || nowMs - Math.max(endpointsLostAtMs, succeededMs) > replacementGraceMs;
 }
@@ -131,7 +131,7 @@ function ingressSymptom(
   if (state !== 'broken' || symptom !== 'noRoute' || lastChange === undefined) return undefined;
   const isBreaking = lastChange.type === 'updated' || (lastChange.type === 'deleted' && lastChange.kind === 'IngressClass');
   // A recent breaking change is enough, because without an ingress controller no failed requests are counted.
-  const isRecent = isBreaking && lastChange.timeMs >= suspectedSinceMs - sameMomentMs;
+  const isRecent = isBreaking && lastChange.timeMs >= suspectedSinceMs - timingToleranceMs;
   const failingSinceMs = keepsFailing(traffic) ? traffic.failures?.fromMs : undefined;
   return [links[0]?.text ?? '', isRecent ? lastChange.timeMs : failingSinceMs];
 }

@@ -9,7 +9,7 @@ export function subjectOf({ kind, namespace, name }: Ref): Subject {
   return `${kind.toLowerCase()}/${namespace}/${name}`;
 }
 
-const sentence = (link: CauseLink) => `${nameOf(link)} ${link.text}`;
+const describeLink = (link: CauseLink) => `${nameOf(link)} ${link.text}`;
 const toCause = ({ kind, subject }: Step, isInferred = false): StepCause => ({
   kind,
   subject,
@@ -62,7 +62,7 @@ export function createOutageSteps({ target, title, sinceMs, finding }: Outage, i
     const step: Step = {
       kind: 'app.affected',
       subject: subjectOf(link),
-      text: `diagnoses${link.isInferred ? ' a probable cause' : ''}: ${sentence(link)}`,
+      text: `diagnoses${link.isInferred ? ' a probable cause' : ''}: ${describeLink(link)}`,
       timeMs,
       causes,
       inferred: true,
@@ -81,7 +81,7 @@ export function createOutageSteps({ target, title, sinceMs, finding }: Outage, i
 }
 
 /** Records why an outage stays open although nothing is failing at the moment. */
-export function unconfirmedStep(target: Ref, timeMs: number): Step {
+export function createUnconfirmedStep(target: Ref, timeMs: number): Step {
   const subject = subjectOf(target);
   const text = `cannot confirm that ${nameOf(target)} has recovered: no connection was observed after the last failure`;
   return { kind: 'app.affected', subject, text, timeMs, causes: [{ kind: 'app.failing', subject }] };
@@ -95,7 +95,7 @@ export function createRecoverySteps(
 ): Step[] {
   const steps = repair === undefined ? [] : [createChangeStep(repair)];
   const causes = steps.map((step) => toCause(step, true));
-  const text = `finds that ${links.map(sentence).join(', because ')}`;
+  const text = `finds that ${links.map(describeLink).join(', because ')}`;
   return [
     ...steps,
     {

@@ -3,7 +3,7 @@ import type { Timer } from '@kubelab/world';
 import type { Evidence, Finding, Ref, Traffic } from '../diagnosis/contract.js';
 import { diagnose, findLastChange, type Target } from '../diagnosis/diagnose.js';
 import { conditionOf, get, refOf } from '../diagnosis/findings.js';
-import { acceptsConnections, staleMs } from '../diagnosis/observed-traffic.js';
+import { acceptsConnections, trafficAgeMaxMs } from '../diagnosis/observed-traffic.js';
 import {
   controllerOf,
   podCountsOf,
@@ -14,7 +14,7 @@ import {
 import type { RecorderContext } from '../recorder.js';
 import type { EndpointSeries } from './endpoint-series.js';
 import { isEstablished, detectOutage } from './outage-rules.js';
-import { createOutageSteps, type Outage, createRecoverySteps, subjectOf, unconfirmedStep } from './outage-steps.js';
+import { createOutageSteps, type Outage, createRecoverySteps, subjectOf, createUnconfirmedStep } from './outage-steps.js';
 import type { RecentTraffic } from './traffic.js';
 
 const tickMs = 500;
@@ -24,9 +24,9 @@ const tickMs = 500;
  */
 const confirmDelayMs = { Service: 1_000, workload: 3_000, recovery: 3_000 };
 /** A workload is examined when it has made no progress for this long. */
-const stalledMs = 2_000;
+const stalledAfterMs = 2_000;
 /** A Service that seems to work is examined once more after this time, when its connections are known. */
-const trafficMs = 5_000;
+const trafficRecheckMs = 5_000;
 /** The pause between two examinations is a fifth of the time since the target last changed, up to this. */
 const pauseMsMax = 60_000;
 /** Limits on suspected objects: in total, and per round. Further ones are dropped. */
@@ -71,7 +71,7 @@ interface SuspectedTarget {
   /** When the target last changed. */
   changedAtMs: number;
   dueAtMs: number;
-  told?: ReportedOutage | undefined;
+  reportedOutage?: ReportedOutage | undefined;
   /** The incident already says that its recovery is not confirmed. */
   isUnconfirmed?: boolean;
   /** When a diagnosis last attributed the target's problem to a cluster failure. */
@@ -94,7 +94,7 @@ interface Dependencies extends Pick<RecorderContext, 'world' | 'telemetry' | 'st
  */
 export class OutageWatch {
   readonly #dependencies: Dependencies;
-  readonly #startedMs: number;
+  readonly #startedAtMs: number;
   readonly #suspects = new Map<string, SuspectedTarget>();
   /** The Services of each Ingress, by its subject. */
   readonly #ingresses = new Map<string, { readonly target: Target; readonly backends: readonly string[] }>();
@@ -106,13 +106,13 @@ export class OutageWatch {
 
   constructor(dependencies: Dependencies) {
     this.#dependencies = dependencies;
-    this.#startedMs = this.#nowMs();
+    this.#startedAtMs = this.#nowMs();
     dependencies.stopping.addEventListener('abort', () => this.#timer?.cancel());
   }
 
-  load({ target, told }: OutageRecord): void {
-    if (told === undefined) this.#suspects.delete(subjectOf(target));
-    else this.scheduleCheck(target, this.#nowMs()).told = told;
+  load({ target, told: reportedOutage }: OutageRecord): void {
+    if (reportedOutage === undefined) this.#suspects.delete(subjectOf(target));
+    else this.scheduleCheck(target, this.#nowMs()).reportedOutage = reportedOutage;
   }
 
   /** Schedules an examination of the target, because of something that happened at `timeMs`. */
@@ -175,16 +175,16 @@ export class OutageWatch {
    * succeeds.
    */
   #awaitsSuccess(suspect: SuspectedTarget, { state }: Finding, nowMs: number): boolean {
-    const { target, told } = suspect;
+    const { target, reportedOutage } = suspect;
     const { succeededMs = 0, failedMs = 0 } = this.#trafficOf(target);
-    const lastFailureMs = Math.max(failedMs, told?.changedMs ?? 0);
+    const lastFailureMs = Math.max(failedMs, reportedOutage?.changedMs ?? 0);
     this.#awaitingSuccess.delete(suspect);
-    const hasSucceeded = succeededMs > Math.max(failedMs, (told?.changedMs ?? 0) + tickMs);
-    if (!told?.needsSuccess || state === 'off' || hasSucceeded) return false;
+    const hasSucceeded = succeededMs > Math.max(failedMs, (reportedOutage?.changedMs ?? 0) + tickMs);
+    if (!reportedOutage?.needsSuccess || state === 'off' || hasSucceeded) return false;
     this.#awaitingSuccess.add(suspect);
-    if (!suspect.isUnconfirmed && state !== 'broken' && nowMs - lastFailureMs > staleMs) {
+    if (!suspect.isUnconfirmed && state !== 'broken' && nowMs - lastFailureMs > trafficAgeMaxMs) {
       suspect.isUnconfirmed = true;
-      this.#dependencies.telemetry.tracer.recordStep(unconfirmedStep(target, nowMs));
+      this.#dependencies.telemetry.tracer.recordStep(createUnconfirmedStep(target, nowMs));
     }
     return true;
   }
@@ -204,13 +204,13 @@ export class OutageWatch {
           this.scheduleCheck(other.target, timeMs);
     const isFinished = ['Complete', 'Failed'].some((type) => conditionOf(workload, type)?.status === 'True');
     const isHealthy = isDeleted || isFinished || isRolloutComplete(workload);
-    if (knownSuspect?.told === undefined && (isHealthy || isNewGeneration)) this.#suspects.delete(subjectOf(target));
-    if (knownSuspect?.told === undefined && isHealthy) return;
+    if (knownSuspect?.reportedOutage === undefined && (isHealthy || isNewGeneration)) this.#suspects.delete(subjectOf(target));
+    if (knownSuspect?.reportedOutage === undefined && isHealthy) return;
     const suspect = this.scheduleCheck(target, timeMs);
     const bestProgress = isNewGeneration ? -1 : (suspect.rollout?.progress ?? -1);
     suspect.rollout = { generation, progress: Math.max(bestProgress, ready + updated), isInProgress: isRollingOut(workload) };
     if (ready + updated <= bestProgress || isHealthy) return;
-    suspect.dueAtMs = this.#nowMs() + stalledMs;
+    suspect.dueAtMs = this.#nowMs() + stalledAfterMs;
     suspect.verdict = undefined;
   }
 
@@ -263,7 +263,7 @@ export class OutageWatch {
   }
 
   async #examine(suspect: SuspectedTarget, evidence: Evidence, isLate: boolean): Promise<void> {
-    const { target, suspectedSinceMs, told } = suspect;
+    const { target, suspectedSinceMs, reportedOutage } = suspect;
     const { nowMs } = evidence;
     const isService = target.kind === 'Service';
     const service = isService ? `${target.namespace}/${target.name}` : '';
@@ -281,8 +281,8 @@ export class OutageWatch {
       suspectedSinceMs,
       endpointsLostAtMs,
       traffic,
-      trafficSinceMs: this.#startedMs,
-      predatesStart: (endpointHistory[0]?.timeMs ?? nowMs) < this.#startedMs,
+      trafficSinceMs: this.#startedAtMs,
+      predatesStart: (endpointHistory[0]?.timeMs ?? nowMs) < this.#startedAtMs,
       isRollingOut: suspect.rollout?.isInProgress === true,
       followsFault: (suspect.lastFaultAtMs ?? 0) >= (endpointsLostAtMs ?? nowMs),
     };
@@ -297,7 +297,7 @@ export class OutageWatch {
       (firstFinding.state === 'doubtful' &&
         endpointsLostAtMs === undefined &&
         traffic.failures === undefined &&
-        !told?.causes.includes(causeKeyOf({ finding: firstFinding })));
+        !reportedOutage?.causes.includes(causeKeyOf({ finding: firstFinding })));
     const verdict = outages.length > 0 ? outages.map(causeKeyOf).join() : isHealthy ? 'fine' : 'undecided';
     if (suspect.verdict?.text !== verdict) suspect.verdict = { text: verdict, sinceMs: nowMs };
     const confirmedAtMs =
@@ -314,21 +314,21 @@ export class OutageWatch {
       traffic.failures !== undefined &&
       acceptsConnections(traffic, { nowMs, sinceMs: 0 });
     if ((!isServing && this.#awaitsSuccess(suspect, firstFinding, nowMs)) || verdict !== 'fine') return;
-    if (told !== undefined) await this.#reportRecovery(suspect, told, firstFinding, evidence);
-    if (nowMs > suspect.changedAtMs + trafficMs) this.#suspects.delete(subjectOf(target));
+    if (reportedOutage !== undefined) await this.#reportRecovery(suspect, reportedOutage, firstFinding, evidence);
+    if (nowMs > suspect.changedAtMs + trafficRecheckMs) this.#suspects.delete(subjectOf(target));
   }
 
   async #reportOutage(suspect: SuspectedTarget, outage: Outage, evidence: Evidence): Promise<void> {
     const { changes, links } = outage.finding;
-    const { causes = [], objects = [] } = suspect.told ?? {};
-    if (suspect.told !== undefined && (changes.length === 0 || causes.includes(causeKeyOf(outage)))) return;
+    const { causes = [], objects = [] } = suspect.reportedOutage ?? {};
+    if (suspect.reportedOutage !== undefined && (changes.length === 0 || causes.includes(causeKeyOf(outage)))) return;
     const isExercise = (await evidence.list('Namespace')).some(
       ({ metadata }) => metadata.labels?.[exerciseLabel],
     );
     // Symptoms of one change share a report, which needs the causal chain only once.
     const isCauseReported =
       changes.length > 0 &&
-      [...this.#suspects.values()].some(({ told }) => told?.causes.includes(causeKeyOf(outage)));
+      [...this.#suspects.values()].some(({ reportedOutage }) => reportedOutage?.causes.includes(causeKeyOf(outage)));
     const finding = isCauseReported ? { ...outage.finding, links: [] } : outage.finding;
     for (const step of createOutageSteps({ ...outage, finding }, isExercise))
       this.#dependencies.telemetry.tracer.recordStep(step);
@@ -338,18 +338,18 @@ export class OutageWatch {
     const { failures, succeededMs } = this.#trafficOf(suspect.target);
     const hasClients =
       failures !== undefined || (suspect.target.kind === 'Ingress' && succeededMs !== undefined);
-    suspect.told = {
-      needsSuccess: suspect.told?.needsSuccess || (hasClients && outage.finding.symptom !== 'noPod'),
+    suspect.reportedOutage = {
+      needsSuccess: suspect.reportedOutage?.needsSuccess || (hasClients && outage.finding.symptom !== 'noPod'),
       causes: [...causes, causeKeyOf(outage)].slice(-checksPerRoundMax),
       objects: [...objects, ...relatedObjects].slice(-checksPerRoundMax),
       changedMs: Math.max(outage.sinceMs, ...changes.map(({ timeMs }) => timeMs)),
     };
-    this.#dependencies.store({ timeMs: evidence.nowMs, target: suspect.target, told: suspect.told });
+    this.#dependencies.store({ timeMs: evidence.nowMs, target: suspect.target, told: suspect.reportedOutage });
   }
 
   async #reportRecovery(
     suspect: SuspectedTarget,
-    told: ReportedOutage,
+    reportedOutage: ReportedOutage,
     finding: Finding,
     evidence: Evidence,
   ): Promise<void> {
@@ -357,21 +357,21 @@ export class OutageWatch {
     const { endpoints, traffic, telemetry, store } = this.#dependencies;
     const service = `${target.namespace}/${target.name}`;
     const restoredAtMs = endpoints.historyOf(service).findLast((_point, at, all) => all[at - 1]?.ready === 0)?.timeMs ?? 0;
-    const servedMs =
+    const servedAtMs =
       target.kind === 'Service' && finding.state !== 'off'
         ? Math.max(restoredAtMs, traffic.get(service).failedMs ?? 0)
         : 0;
     const timeMs = Math.max(
-      told.changedMs + 2,
-      servedMs > told.changedMs && !suspect.isUnconfirmed ? servedMs : suspect.changedAtMs,
+      reportedOutage.changedMs + 2,
+      servedAtMs > reportedOutage.changedMs && !suspect.isUnconfirmed ? servedAtMs : suspect.changedAtMs,
     );
-    const change = await findLastChange(evidence, told.objects);
+    const change = await findLastChange(evidence, reportedOutage.objects);
     const repair =
-      change && change.timeMs > told.changedMs && change.timeMs <= (suspect.verdict?.sinceMs ?? 0)
+      change && change.timeMs > reportedOutage.changedMs && change.timeMs <= (suspect.verdict?.sinceMs ?? 0)
         ? change
         : undefined;
     for (const step of createRecoverySteps(target, finding, timeMs, repair)) telemetry.tracer.recordStep(step);
-    suspect.told = undefined;
+    suspect.reportedOutage = undefined;
     suspect.isUnconfirmed = false;
     this.#awaitingSuccess.delete(suspect);
     store({ timeMs: evidence.nowMs, target });

@@ -12,12 +12,12 @@ export function trackReachability({ sources, isProxyInKernel }: RecorderContext)
 } {
   const states = new Map<string, Reachability['components'][number]['state']>();
   const done = sources.runForEach(async ({ name, onConnectionChange, stopSignal }) => {
-    const stop = onConnectionChange((event) => {
+    const unsubscribe = onConnectionChange((event) => {
       if (event === 'opened') states.set(name, 'up');
       else states.set(name, event === 'refused' || event === 'leaving' ? 'down' : 'unresponsive');
     });
     await waitForAbort(stopSignal);
-    stop();
+    unsubscribe();
     states.delete(name);
   });
   const current = () => ({

@@ -47,17 +47,17 @@ export async function recordServices(
     stopping,
     telemetry: { tracer },
   } = context;
-  const share = Math.min(endpointsShare, endpointsBytesMax / folder.limits.bytesMax);
-  const endpointsLog = await folder.openLog('endpoints', share);
-  const store = (record: EndpointRecord | BackendRecord | OutageRecord) => {
+  const diskShare = Math.min(endpointsShare, endpointsBytesMax / folder.limits.bytesMax);
+  const endpointsLog = await folder.openLog('endpoints', diskShare);
+  const storeRecord = (record: EndpointRecord | BackendRecord | OutageRecord) => {
     const head = { fromMs: record.timeMs, toMs: record.timeMs };
     void folder.tryWrite(() => endpointsLog.append(head, Buffer.from(`${JSON.stringify(record)}\n`)));
   };
   const client = new Client(api);
-  const backends = new BackendSeries(store);
+  const backends = new BackendSeries(storeRecord);
   const traffic = new RecentTraffic();
   const endpoints = new EndpointSeries((record) => {
-    store(record);
+    storeRecord(record);
     handleEndpointChange(measurements, record);
   });
   const failedConnections = new FailedConnections(context);
@@ -72,7 +72,7 @@ export async function recordServices(
     lastLogLine: async () => undefined,
   };
   const collectEvidence = () => gatherEvidence(client, recordedEvidence, tracer.nowMs());
-  const watch = new OutageWatch({ ...context, endpoints, traffic, collectEvidence, store });
+  const watch = new OutageWatch({ ...context, endpoints, traffic, collectEvidence, store: storeRecord });
   const measurements: HandlerState = { endpoints, traffic, watch };
   for await (const { body } of endpointsLog.blocks())
     for (const record of parseLines<EndpointRecord | BackendRecord | OutageRecord>(body))
@@ -88,13 +88,13 @@ export async function recordServices(
         void failedConnections.list().then((list) => handleDeniedDnsQueries(measurements, list, record.toMs));
     },
   );
-  const feed = new ObjectFeed(context, client, watchedKinds, (sighting) => {
-    context.sockets.directory.update(sighting);
-    const { object, timeMs, isDeleted } = sighting;
+  const feed = new ObjectFeed(context, client, watchedKinds, (update) => {
+    context.sockets.directory.update(update);
+    const { object, timeMs, isDeleted } = update;
     if (isKind('EndpointSlice', object)) backends.updateSlice(object, timeMs, isDeleted);
-    handleObjectUpdate(measurements, sighting);
+    handleObjectUpdate(measurements, update);
   });
-  changes.onChange((found) => feed.take(found));
+  changes.onChange((found) => feed.handleChange(found));
   const feedDone = feed.run();
   return {
     lanes: { connections },
@@ -125,11 +125,11 @@ async function readMeasurements(
   period: { readonly sinceMs: number; readonly untilMs: number },
   series: { endpoints: EndpointSeries; backends: BackendSeries; connections: ConnectionSeries },
 ) {
-  const endpointsByService = series.endpoints.within(period);
+  const endpointsByService = series.endpoints.changesIn(period);
   const samples = new Map<string, ConnectionCount[]>(
     [apiEndpoint, ...endpointsByService.keys()].map((name) => [name, []]),
   );
-  for (const { service, ...sample } of await series.connections.within(period))
+  for (const { service, ...sample } of await series.connections.recordsIn(period))
     samples.get(service)?.push(sample);
   const samplesOf = (name: string) => samples.get(name) ?? [];
   return {
@@ -137,7 +137,7 @@ async function readMeasurements(
     services: [...endpointsByService].map(([service, endpoints]) => ({
       service,
       endpoints,
-      backends: series.backends.within(service, period),
+      backends: series.backends.changesIn(service, period),
       connections: samplesOf(service).filter(({ method }) => method === undefined),
       observations: samplesOf(service).filter(({ method }) => method !== undefined),
     })),

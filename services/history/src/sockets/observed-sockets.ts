@@ -53,7 +53,7 @@ export class ObservedSockets {
     return [...this.#samplesByNode.values()]
       .filter(({ timeMs }) => timeMs >= sinceMs)
       .flatMap(({ pods, ...sampleFields }) =>
-        pods.filter(({ pod }) => isWanted(pod)).map((pod) => this.#withNames({ ...sampleFields, ...pod })),
+        pods.filter(({ pod }) => isWanted(pod)).map((pod) => this.#addPeerNames({ ...sampleFields, ...pod })),
       );
   }
 
@@ -68,7 +68,7 @@ export class ObservedSockets {
     }
   }
 
-  #withNames(pod: ObservedPod): ObservedPod {
+  #addPeerNames(pod: ObservedPod): ObservedPod {
     const flows = pod.flows.map((flow) => ({
       peerPod: this.#podByAddress.get(flow.peerAddress),
       peerService: this.directory.targetsOf(flow).find(({ isHeadless }) => !isHeadless)?.service,

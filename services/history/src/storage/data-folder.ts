@@ -13,7 +13,7 @@ const catchUpMs = 6_000;
 export interface Part {
   status(): Omit<PartStatus, 'name'>;
   /** Deletes the data that exceeds the size or age limit. */
-  tidy(): Promise<void>;
+  runMaintenance(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -116,8 +116,8 @@ export class DataFolder {
     return [...this.#parts].map(([name, part]) => ({ name, ...part.status() }));
   }
 
-  async tidy(): Promise<void> {
-    for (const part of this.#parts.values()) await part.tidy().catch((error) => this.#recordWriteError(error));
+  async runMaintenance(): Promise<void> {
+    for (const part of this.#parts.values()) await part.runMaintenance().catch((error) => this.#recordWriteError(error));
   }
 
   async close(): Promise<void> {

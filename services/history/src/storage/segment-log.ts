@@ -143,7 +143,7 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
   }
 
   /** Syncs the open segment to disk and removes expired segments. Call it periodically. */
-  tidy(): Promise<void> {
+  runMaintenance(): Promise<void> {
     return this.#serialize(async () => {
       const ageMs = this.#world.clock.nowMs() - this.#openedAtMs;
       if (ageMs > segmentAgeMaxMs) await this.#seal();
@@ -163,8 +163,8 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     const { disk, clock } = this.#world;
     const fileNames = await disk.list(this.#directory);
     if (fileNames.includes('cursors')) {
-      const [saved] = decodeBlocks(await disk.readFile(`${this.#directory}/cursors`));
-      const cursors: Cursor[] = saved === undefined ? [] : JSON.parse(saved.body.toString());
+      const [cursorsBlock] = decodeBlocks(await disk.readFile(`${this.#directory}/cursors`));
+      const cursors: Cursor[] = cursorsBlock === undefined ? [] : JSON.parse(cursorsBlock.body.toString());
       for (const cursor of cursors) this.#cursors.set(cursor.source, cursor);
     }
     for (const name of fileNames) {
@@ -229,8 +229,8 @@ export class SegmentLog<Head extends BlockHead = BlockHead> {
     await file.truncate(segment.bytes);
     await file.sync();
     const cursors = Buffer.from(JSON.stringify([...this.#cursors.values()]));
-    const saved = Buffer.concat(encodeBlock({ fromMs: 0, toMs: 0 }, cursors));
-    await disk.writeFileAtomic(`${this.#directory}/cursors`, saved);
+    const cursorsBlock = Buffer.concat(encodeBlock({ fromMs: 0, toMs: 0 }, cursors));
+    await disk.writeFileAtomic(`${this.#directory}/cursors`, cursorsBlock);
     await disk.rename(this.#pathOf(segment), this.#sealedPathOf(segment));
     this.#openFile = undefined;
     await file.close();

@@ -24,7 +24,7 @@ export interface Selection extends UsageQuery {
   readonly top: MetricName;
 }
 
-type Visit = (key: string, pointIndex: number, entry: Entry) => void;
+type EntryVisitor = (key: string, pointIndex: number, entry: Entry) => void;
 
 /**
  * Builds the response to a resource usage query. Each selected pod, node, component or group is a series,
@@ -38,7 +38,7 @@ export async function buildUsageResponse(
 ): Promise<UsageResponse> {
   const { startMs, stepMs, points } = usageWindow;
   const { scope, limit, top, by } = selection;
-  const scan = async (visit: Visit) => {
+  const scanEntries = async (visit: EntryVisitor) => {
     for await (const table of usageWindow.tables(scope)) {
       signal.throwIfAborted();
       const pointIndex = Math.floor((table.timeMs - startMs) / stepMs);
@@ -48,14 +48,14 @@ export async function buildUsageResponse(
     }
   };
   let series = new Map<string, MergedSamples[]>();
-  const addPoint: Visit = (key, pointIndex, entry) => {
+  const addPoint: EntryVisitor = (key, pointIndex, entry) => {
     const samplesByPoint = series.get(key);
     if (samplesByPoint === undefined) return;
     samplesByPoint[pointIndex] ??= new MergedSamples();
     samplesByPoint[pointIndex].add(entry);
   };
   let totals = new Map<string, number>();
-  await scan((key, pointIndex, entry) => {
+  await scanEntries((key, pointIndex, entry) => {
     totals.set(key, (totals.get(key) ?? 0) + amountOf(top, entry));
     if (totals.size > candidatesMax) totals = new Map(pickLargest(totals, candidatesMax / 2));
     if (totals.size > limit) return;
@@ -65,16 +65,16 @@ export async function buildUsageResponse(
   const isLimited = totals.size > limit;
   if (isLimited) {
     series = new Map(pickLargest(totals, limit).map(([key]) => [key, []]));
-    await scan(addPoint);
+    await scanEntries(addPoint);
   }
-  const sorted = [...series].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
+  const sortedSeries = [...series].sort(([a], [b]) => a.localeCompare(b, 'en', { numeric: true }));
   const aggregation = by === 'pod' ? 'single' : 'group';
   return {
     startMs,
     stepMs,
     points,
     isLimited,
-    series: sorted.map(([key, samplesByPoint]) => seriesOf(key, samplesByPoint, { points, aggregation })),
+    series: sortedSeries.map(([key, samplesByPoint]) => seriesOf(key, samplesByPoint, { points, aggregation })),
   };
 }
 

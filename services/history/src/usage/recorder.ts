@@ -21,14 +21,14 @@ export async function recordUsage({
   folder,
 }: Pick<RecorderContext, 'world' | 'folder'>): Promise<Recorder> {
   const store = await UsageStore.open(clock, folder);
-  const usage = async ({ fields, reader, signal }: Query): Promise<UsageResponse> => {
+  const serveUsage = async ({ fields, reader, signal }: Query): Promise<UsageResponse> => {
     const selection = readSelection(fields);
     const { untilMs = clock.nowMs(), sinceMs = Math.max(0, untilMs - periodDefaultMs) } = readPeriod(fields);
     if (sinceMs > untilMs) throw new WireError('invalidArgument', 'the period ends before it begins');
     await authorize(reader, selection);
     return buildUsageResponse(store.read(Math.floor(sinceMs), untilMs), selection, signal);
   };
-  return { lanes: { usage: store }, methods: { usage } };
+  return { lanes: { usage: store }, methods: { usage: serveUsage } };
 }
 
 function readSelection(fields: Query['fields']): Selection {
@@ -39,10 +39,10 @@ function readSelection(fields: Query['fields']): Selection {
   if (limit < 1 || !Number.isInteger(limit))
     throw new WireError('invalidArgument', `'limit' must be a whole number from 1 to ${seriesMax}`);
   const readFilter = (name: string) => readString(fields, name) || undefined;
-  const shared = { scope, limit, name: readFilter('name'), top: readChoice(fields, 'top', metricNames) ?? 'cpu' };
-  if (scope !== 'pods') return { ...shared, by: 'pod' };
+  const commonFields = { scope, limit, name: readFilter('name'), top: readChoice(fields, 'top', metricNames) ?? 'cpu' };
+  if (scope !== 'pods') return { ...commonFields, by: 'pod' };
   return {
-    ...shared,
+    ...commonFields,
     namespace: readFilter('namespace'),
     workload: readFilter('workload'),
     node: readFilter('node'),
@@ -65,6 +65,6 @@ function readChoice<T extends string>(
 async function authorize(reader: Reader, { scope, name, namespace }: Selection): Promise<void> {
   if (scope === 'components') return reader.requireOperator('the resource usage of components');
   const isSingle = name !== undefined && (scope === 'nodes' || namespace !== undefined);
-  const subject = { group: 'metrics.k8s.io', resource: scope, namespace };
-  await reader.require(isSingle ? { ...subject, verb: 'get', name } : { ...subject, verb: 'list' });
+  const permission = { group: 'metrics.k8s.io', resource: scope, namespace };
+  await reader.require(isSingle ? { ...permission, verb: 'get', name } : { ...permission, verb: 'list' });
 }

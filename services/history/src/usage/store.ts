@@ -23,7 +23,7 @@ interface Tier {
   readonly stepMs: number;
   readonly log: SegmentLog<UsageHead>;
   /** The time step in which this tier last summarized the finer tier's blocks. */
-  updatedIn: number;
+  lastSummarizedStep: number;
 }
 
 /** The blocks of a segment from `start` to `end`. */
@@ -45,13 +45,13 @@ export interface UsageWindow {
 /** Stores resource usage samples on disk at three resolutions. Only the log positions are held in memory. */
 export class UsageStore implements LaneSink {
   readonly #clock: Clock;
-  readonly #samples: Tier;
+  readonly #sampleTier: Tier;
   readonly #tiers: readonly Tier[];
-  #updating: Promise<void> | undefined;
+  #pendingUpdate: Promise<void> | undefined;
 
   private constructor(clock: Clock, samples: Tier, summaries: readonly Tier[]) {
     this.#clock = clock;
-    this.#samples = samples;
+    this.#sampleTier = samples;
     this.#tiers = [samples, ...summaries];
   }
 
@@ -59,7 +59,7 @@ export class UsageStore implements LaneSink {
     const openTier = async ({ name, stepMs, share }: (typeof tierConfigs)[number]): Promise<Tier> => ({
       stepMs,
       log: await folder.openLog(name, share),
-      updatedIn: 0,
+      lastSummarizedStep: 0,
     });
     const [samples, ...summaries] = tierConfigs;
     const store = new UsageStore(clock, await openTier(samples), await Promise.all(summaries.map(openTier)));
@@ -68,7 +68,7 @@ export class UsageStore implements LaneSink {
   }
 
   cursor(source: string): Cursor | undefined {
-    return this.#samples.log.cursor(source);
+    return this.#sampleTier.log.cursor(source);
   }
 
   /**
@@ -78,19 +78,19 @@ export class UsageStore implements LaneSink {
   async append({ cursor, toMs }: Batch['head'], lines: Batch['body']): Promise<void> {
     await this.#summarize();
     const { head, body } = encodeTables(parseLines<Table>(lines), toMs);
-    await this.#samples.log.append({ ...head, cursor }, body);
+    await this.#sampleTier.log.append({ ...head, cursor }, body);
   }
 
   /** Reads from the finest tier that reaches back to `sinceMs` and has few enough points in the period. */
   read(sinceMs: number, untilMs: number): UsageWindow {
-    const stepsOf = ({ stepMs }: Tier) => Math.floor(untilMs / stepMs) - Math.floor(sinceMs / stepMs) + 1;
+    const pointCountOf = ({ stepMs }: Tier) => Math.floor(untilMs / stepMs) - Math.floor(sinceMs / stepMs) + 1;
     const oldestTimeOf = ({ log }: Tier) => Math.max(sinceMs, log.status().oldestMs ?? Number.POSITIVE_INFINITY);
     const oldestMs = Math.min(...this.#tiers.map(oldestTimeOf));
     const tier = this.#tiers.reduce((chosenTier, coarserTier) =>
-      stepsOf(chosenTier) <= pointsMax && oldestTimeOf(chosenTier) <= oldestMs ? chosenTier : coarserTier,
+      pointCountOf(chosenTier) <= pointsMax && oldestTimeOf(chosenTier) <= oldestMs ? chosenTier : coarserTier,
     );
     // Rounding the start down may add a point.
-    const factor = stepsOf(tier) <= pointsMax ? 1 : Math.ceil(stepsOf(tier) / (pointsMax - 1));
+    const factor = pointCountOf(tier) <= pointsMax ? 1 : Math.ceil(pointCountOf(tier) / (pointsMax - 1));
     const stepMs = tier.stepMs * factor;
     const startMs = sinceMs - (sinceMs % stepMs);
     const points = Math.floor((untilMs - startMs) / stepMs) + 1;
@@ -98,9 +98,9 @@ export class UsageStore implements LaneSink {
     const overlaps = ({ fromMs, toMs }: { fromMs: number; toMs: number }) =>
       toMs >= startMs && fromMs < endMs;
     // The latest samples are not summarized yet, so also read the newest blocks of the finer tiers.
-    const used = this.#tiers.slice(0, this.#tiers.indexOf(tier) + 1);
-    const ranges = used
-      .flatMap(({ log }, index) => rangesAfter(log, used[index + 1]?.log.cursor(finerTierSource)))
+    const usedTiers = this.#tiers.slice(0, this.#tiers.indexOf(tier) + 1);
+    const ranges = usedTiers
+      .flatMap(({ log }, index) => rangesAfter(log, usedTiers[index + 1]?.log.cursor(finerTierSource)))
       .filter(({ segment }) => overlaps(segment));
     async function* tables(scope: UsageScope) {
       for (const range of ranges)
@@ -112,10 +112,10 @@ export class UsageStore implements LaneSink {
 
   /** Concurrent batches from several sources all wait for the same update. */
   #summarize(): Promise<void> {
-    this.#updating ??= this.#update().finally(() => {
-      this.#updating = undefined;
+    this.#pendingUpdate ??= this.#update().finally(() => {
+      this.#pendingUpdate = undefined;
     });
-    return this.#updating;
+    return this.#pendingUpdate;
   }
 
   /**
@@ -126,7 +126,7 @@ export class UsageStore implements LaneSink {
     const nowMs = this.#clock.nowMs();
     for (const [source, tier] of this.#adjacentTiers()) {
       const step = Math.floor(nowMs / tier.stepMs);
-      if (tier.updatedIn === step) continue;
+      if (tier.lastSummarizedStep === step) continue;
       for (const range of rangesAfter(source.log, tier.log.cursor(finerTierSource))) {
         const summary = new Summary(tier.stepMs);
         for (const block of await readBlocks(range))
@@ -135,7 +135,7 @@ export class UsageStore implements LaneSink {
         const cursor = { source: finerTierSource, run: range.segment.number, last: range.end };
         await tier.log.append({ ...head, cursor }, body);
       }
-      tier.updatedIn = step;
+      tier.lastSummarizedStep = step;
     }
   }
 

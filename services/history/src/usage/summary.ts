@@ -2,7 +2,7 @@ import {
   type Measurement,
   type MetricName,
   metricNames,
-  sampleOf,
+  buildSample,
   sampleStepMs,
   type UsageScope,
   type UsageValues,
@@ -14,24 +14,24 @@ import { type Entry, entriesOf, type Span, type Table } from './tables.js';
 export class MergedSamples {
   firstMs = Number.POSITIVE_INFINITY;
   lastMs = 0;
-  samples = 0;
+  sampleCount = 0;
   /** Each metric's accumulated value, and the number of samples that contained the metric. */
-  readonly #metrics = new Map<MetricName, { value: number; samples: number }>();
+  readonly #metrics = new Map<MetricName, { value: number; sampleCount: number }>();
 
-  add({ row, columns, firstMs, lastMs, samples }: Entry): void {
+  add({ row, columns, firstMs, lastMs, samples: sampleCount }: Entry): void {
     this.firstMs = Math.min(this.firstMs, firstMs);
     this.lastMs = Math.max(this.lastMs, lastMs);
-    this.samples += samples;
+    this.sampleCount += sampleCount;
     for (const { figure: metricName, valueIndex } of columns) {
       const value = row[valueIndex];
       if (typeof value !== 'number') continue;
       const { merge } = usageMetrics[metricName];
-      const amount = merge === 'mean' ? value * samples : value;
+      const amount = merge === 'mean' ? value * sampleCount : value;
       const accumulator = this.#metrics.get(metricName);
-      if (accumulator === undefined) this.#metrics.set(metricName, { value: amount, samples });
+      if (accumulator === undefined) this.#metrics.set(metricName, { value: amount, sampleCount });
       else {
         accumulator.value = merge === 'max' ? Math.max(accumulator.value, amount) : accumulator.value + amount;
-        accumulator.samples += samples;
+        accumulator.sampleCount += sampleCount;
       }
     }
   }
@@ -44,7 +44,7 @@ export class MergedSamples {
     const accumulator = this.#metrics.get(metric);
     if (accumulator === undefined || usageMetrics[metric].merge !== 'mean') return accumulator?.value;
     const sampleTimeCount = (this.lastMs - this.firstMs) / sampleStepMs + 1;
-    return accumulator.value / (aggregation === 'group' ? Math.min(sampleTimeCount, accumulator.samples) : accumulator.samples);
+    return accumulator.value / (aggregation === 'group' ? Math.min(sampleTimeCount, accumulator.sampleCount) : accumulator.sampleCount);
   }
 }
 
@@ -88,9 +88,9 @@ export class Summary {
       const stepsTo = (timeMs: number) => (timeMs - step.timeMs) / sampleStepMs;
       const measurements = rows.map(({ names, merged }) => ({ values: valuesOf(merged), ...names }));
       const spans = rows.map(
-        ({ merged }): Span => [stepsTo(merged.firstMs), stepsTo(merged.lastMs), merged.samples],
+        ({ merged }): Span => [stepsTo(merged.firstMs), stepsTo(merged.lastMs), merged.sampleCount],
       );
-      return { ...sampleOf(step, measurements), spans };
+      return { ...buildSample(step, measurements), spans };
     });
   }
 }

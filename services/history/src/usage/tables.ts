@@ -46,14 +46,14 @@ export interface Entry {
   readonly samples: number;
 }
 
-const single: Span = [0, 0, 1];
+const singleSampleSpan: Span = [0, 0, 1];
 /** The index of a row's first value. Name, namespace and workload come before it. */
-const valuesAt = 3;
+const firstValueIndex = 3;
 
 export function* entriesOf({ timeMs, node, figures, rows, spans }: Table): Generator<Entry> {
-  const columns = figures.flatMap((figure, index) => (isMetric(figure) ? [{ figure, valueIndex: valuesAt + index }] : []));
+  const columns = figures.flatMap((figure, index) => (isMetric(figure) ? [{ figure, valueIndex: firstValueIndex + index }] : []));
   for (const [index, row] of rows.entries()) {
-    const [first, last, samples] = spans?.[index] ?? single;
+    const [first, last, samples] = spans?.[index] ?? singleSampleSpan;
     const firstMs = timeMs + first * sampleStepMs;
     yield { row, node, columns, firstMs, lastMs: timeMs + last * sampleStepMs, samples };
   }
@@ -68,7 +68,7 @@ export function encodeTables(tables: readonly Table[], fallbackTimeMs: number): 
   });
   let fromMs = tables.length === 0 ? fallbackTimeMs : Number.POSITIVE_INFINITY;
   let toMs = tables.length === 0 ? fallbackTimeMs : 0;
-  for (const { timeMs, spans = [single] } of tables)
+  for (const { timeMs, spans = [singleSampleSpan] } of tables)
     for (const [first, last] of spans) {
       fromMs = Math.min(fromMs, timeMs + first * sampleStepMs);
       toMs = Math.max(toMs, timeMs + last * sampleStepMs);

@@ -116,14 +116,14 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
       ]
     : [forward, reverse];
   // A pod whose address is not in the API yet may belong to either side.
-  const unknown = ['from', 'to'].map(
+  const unknownPodRules = ['from', 'to'].map(
     (side) =>
       `${ip} saddr ${podCidr} ${ip} saddr != @known${version} ${ip} daddr @${chainNameOf(fault)}${side}${version} drop`,
   );
   // Skip packets that involve no local pod. If nodes share a network, this table sees other nodes' traffic
   // too.
   const noLocalPodMatch = ['saddr', 'daddr'].map((addressField) => `${ip} ${addressField} != ${podCidr}`).join(' ');
-  return [`${noLocalPodMatch} return`, ...blockedMatches.map((match) => `${match} counter drop`), ...unknown];
+  return [`${noLocalPodMatch} return`, ...blockedMatches.map((match) => `${match} counter drop`), ...unknownPodRules];
 }
 
 /**
@@ -133,9 +133,9 @@ function filterRules(fault: ActivePodFault, family: Family, podCidrs: readonly s
 function linkRules(fault: ActivePodFault, family: Family, podCidr: string): string[] {
   const { lossRate, reset } = fault.segment;
   const lossThreshold = Math.ceil(lossRate * lossScale);
-  const sample = lossThreshold < lossScale ? `numgen random mod ${lossScale} < ${lossThreshold} ` : '';
+  const samplingMatch = lossThreshold < lossScale ? `numgen random mod ${lossScale} < ${lossThreshold} ` : '';
   const verdicts = [
-    ...(lossThreshold > 0 ? [`${sample}counter drop`] : []),
+    ...(lossThreshold > 0 ? [`${samplingMatch}counter drop`] : []),
     ...(reset ? ['tcp flags & psh != 0 counter reject with tcp reset'] : []),
   ];
   const [forward, reverse] = directionMatches(fault, family);

@@ -10,7 +10,7 @@ import type { Path, Transfer } from './shaper.js';
  * A pod may connect before the API has its address. While a pod that a fault selects is starting, connections
  * from unknown clients to the fault's other side are therefore held for up to this long.
  */
-const unknownClientMs = 2_000;
+const unknownClientWaitMsMax = 2_000;
 
 /** The state that all links of a kube-proxy share. */
 export interface LinkDependencies {
@@ -33,7 +33,7 @@ export class FaultyLink implements Link {
   readonly #countedFaults = new WeakSet<ActivePodFault>();
   #clientAddress: string | undefined;
   /** The latest result of #unknownClientWaitMs(). */
-  #unknownMs = 0;
+  #lastClientWaitMs = 0;
 
   constructor(dependencies: LinkDependencies, connection: ProxiedConnection) {
     this.#dependencies = dependencies;
@@ -46,9 +46,9 @@ export class FaultyLink implements Link {
   }
 
   delayMs(direction: TrafficDirection): number {
-    this.#unknownMs = this.#unknownClientWaitMs();
+    this.#lastClientWaitMs = this.#unknownClientWaitMs();
     const faults = this.#matchFaults(direction);
-    if (this.#unknownMs > 0 || faults.some(({ isBlocking }) => isBlocking)) return Number.POSITIVE_INFINITY;
+    if (this.#lastClientWaitMs > 0 || faults.some(({ isBlocking }) => isBlocking)) return Number.POSITIVE_INFINITY;
     return faults.reduce((sum, { segment }) => sum + segment.delayMs, 0);
   }
 
@@ -61,7 +61,7 @@ export class FaultyLink implements Link {
       .filter(({ isBlocking }) => !isBlocking)
       .map((fault) => ({
         fault,
-        ...fault.shaper.chunkDelays(this.#dependencies.world, this.#transfer(direction, bytes)),
+        ...fault.shaper.chunkDelays(this.#dependencies.world, this.#transferOf(direction, bytes)),
       }));
     return () => {
       const activeHolds = holds.filter(({ fault }) => !fault.isHealed);
@@ -83,7 +83,7 @@ export class FaultyLink implements Link {
     if (faults.some(({ segment: { lossRate } }) => lossRate > 0 && world.random.next() < lossRate))
       return true;
     if (faults.length === 0) send();
-    else delayQueue.add(faults, this.#transfer(direction, bytes), send);
+    else delayQueue.add(faults, this.#transferOf(direction, bytes), send);
     return true;
   }
 
@@ -99,7 +99,7 @@ export class FaultyLink implements Link {
       callback();
     };
     // Waiters are woken only when faults change, so the wait for an unknown client needs a timer.
-    const limitMs = this.#unknownMs > 0 ? Math.min(waitMs, this.#unknownMs) : waitMs;
+    const limitMs = this.#lastClientWaitMs > 0 ? Math.min(waitMs, this.#lastClientWaitMs) : waitMs;
     const timer = Number.isFinite(limitMs) ? world.timers.setTimeout(wake, Math.ceil(limitMs)) : undefined;
     waiters.add(wake);
     return { cancel };
@@ -131,7 +131,7 @@ export class FaultyLink implements Link {
       : { source: host, target: this.#clientPodAddress };
   }
 
-  #transfer(direction: TrafficDirection, bytes: number): Transfer {
+  #transferOf(direction: TrafficDirection, bytes: number): Transfer {
     return { bytes, ...this.#pathOf(direction) };
   }
 
@@ -146,7 +146,7 @@ export class FaultyLink implements Link {
 
   /** Returns the time for which the connection still waits for its client to become known. */
   #unknownClientWaitMs(): number {
-    const remainingMs = this.#openedAtMs + unknownClientMs - this.monotonicMs();
+    const remainingMs = this.#openedAtMs + unknownClientWaitMsMax - this.monotonicMs();
     const { host } = this.#connection.backend;
     const mayBeSelected = ({ from, to }: ActivePodFault) =>
       (from.hasStartingPod && to.addresses.has(host)) || (to.hasStartingPod && from.addresses.has(host));

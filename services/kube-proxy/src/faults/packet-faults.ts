@@ -28,7 +28,7 @@ export interface PacketFaultsOptions extends RemovalWatcher {
 export class PacketFaults {
   readonly #options: PacketFaultsOptions;
   readonly #device: DelayDevice;
-  readonly #table: TableWriter;
+  readonly #faultTable: TableWriter;
   readonly #deliveryTable: TableWriter;
   #delayFaults: readonly ActivePodFault[] = [];
   /** Pod addresses by the slot number in their packets' marks. */
@@ -45,7 +45,7 @@ export class PacketFaults {
     const { world, podCidrs } = options;
     this.#options = options;
     this.#device = new DelayDevice(world, podCidrs);
-    this.#table = new TableWriter(world, `inet ${this.#device.name}`, options);
+    this.#faultTable = new TableWriter(world, `inet ${this.#device.name}`, options);
     this.#deliveryTable = new TableWriter(world, `netdev ${this.#device.name}`, options);
   }
 
@@ -58,7 +58,7 @@ export class PacketFaults {
     const interfaces = delays.length === 0 ? new Map<string, number>() : await this.#prepareRelay();
     const { podCidrs } = this.#options;
     const input = { filters, delays, senders, ports: this.#relay?.ports, podCidrs, localPodAddresses, interfaces };
-    await this.#table.write(faults.length === 0 ? undefined : buildFaultTable(input));
+    await this.#faultTable.write(faults.length === 0 ? undefined : buildFaultTable(input));
     if (delays.length === 0) await this.#removeRelay();
     if (filters.length > 0) await this.#countDrops(filters);
   }

@@ -1,7 +1,7 @@
 import type { Node, Pod } from '@kubelab/api';
 import { type DesiredFault, type FaultActivity, type PodNetworkFault, podFaultMethods } from '@kubelab/chaos';
 import type { Informer } from '@kubelab/client';
-import { type FaultList, faultService, type TableWatch } from '@kubelab/component';
+import { type FaultList, faultService, type NftablesWatch } from '@kubelab/component';
 import { addressesOf, hasOwnNetwork, isFinished } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { WireService } from '@kubelab/wire';
@@ -35,7 +35,7 @@ export interface PodFaultsOptions {
   readonly nodes: Pick<Informer<Node>, 'get' | 'addHandlers'>;
   /** Returns a new informer for all pods. It only runs while there are faults. */
   readonly createPodInformer: () => PodSource;
-  readonly watch: TableWatch | undefined;
+  readonly watch: NftablesWatch | undefined;
   /** True if connections to a pod's own address use `openLink` too, as on a simulated node. */
   readonly seesAllConnections?: boolean;
   /** Called when the faults or the pods that they select have changed. */
@@ -66,7 +66,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   #packetError: unknown;
   #syncTimer: Timer | undefined;
   #resyncTimer: Timer | undefined;
-  #work: Promise<void> = Promise.resolve();
+  #kernelSyncQueue: Promise<void> = Promise.resolve();
   #isKernelSyncQueued = false;
   #isStopped = false;
   /** Resolves when the latest change of the faults is in effect. */
@@ -132,7 +132,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     this.#isStopped = true;
     this.#syncTimer?.cancel();
     this.#resyncTimer?.cancel();
-    await Promise.all([healed, this.#work]);
+    await Promise.all([healed, this.#kernelSyncQueue]);
   }
 
   #applyChange({ added, healed }: Readonly<Record<'added' | 'healed', readonly ActivePodFault[]>>): Promise<void> {
@@ -191,9 +191,9 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     for (const side of this.#faults.flatMap(({ from, to }) => [from, to])) side.update(pods);
     this.#options.linksChanged?.();
     for (const wake of [...this.#linkDependencies.waiters]) wake();
-    if (!this.#isKernelSyncQueued) this.#work = this.#work.then(() => this.#syncKernel());
+    if (!this.#isKernelSyncQueued) this.#kernelSyncQueue = this.#kernelSyncQueue.then(() => this.#syncKernel());
     this.#isKernelSyncQueued = true;
-    return this.#work;
+    return this.#kernelSyncQueue;
   }
 
   async #syncKernel(): Promise<void> {
@@ -230,7 +230,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
   }
 
   #handleOf(activeFault: ActivePodFault): PodFaultHandle {
-    const warnings = () => (activeFault.isHealed || activeFault.isProxyOnly ? [] : this.#warnings(activeFault));
+    const warnings = () => (activeFault.isHealed || activeFault.isProxyOnly ? [] : this.#warningsOf(activeFault));
     return {
       id: activeFault.id,
       get hits() {
@@ -243,7 +243,7 @@ export class PodFaults implements FaultList<PodNetworkFault> {
     };
   }
 
-  #warnings({ holdsPackets, from, to }: ActivePodFault): string[] {
+  #warningsOf({ holdsPackets, from, to }: ActivePodFault): string[] {
     const { nodeName, proxyMode } = this.#options;
     if (this.#pods?.synced !== true)
       return [`nothing is affected on ${nodeName} until its kube-proxy can list the pods`];

@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 
 /** Packets that would wait longer for a slow link are dropped, as by a router with a full queue. */
 const queueMsMax = 500;
-const segmentBytes = 1_448;
+const tcpSegmentBytes = 1_448;
 /** Linux's TCP_RTO_MIN. It doubles with each further loss. */
 const retransmitTimeoutMs = 200;
 const retransmitsMax = 6;
@@ -24,15 +24,15 @@ const keyOf = ({ source, target }: Path): string => `${source} ${target}`;
 
 /** Calculates the time that jitter, a bandwidth limit and loss add to a fault's fixed delay. */
 export class Shaper {
-  readonly #segment: LinkSegment;
+  readonly #linkSettings: LinkSegment;
   /**
    * The time at which each path's send queue will be empty. The map is bounded, because the fault's set of
    * pods is fixed.
    */
   readonly #freeAtMs = new Map<string, number>();
 
-  constructor(segment: LinkSegment) {
-    this.#segment = segment;
+  constructor(linkSettings: LinkSegment) {
+    this.#linkSettings = linkSettings;
   }
 
   /** Returns a packet's extra delay, or undefined if the queue is full and the packet must be dropped. */
@@ -49,9 +49,9 @@ export class Shaper {
     world: ClockAndRandom,
     transfer: Transfer,
   ): { readonly queueMs: number; readonly randomMs: number } {
-    const { lossRate } = this.#segment;
+    const { lossRate } = this.#linkSettings;
     let randomMs = this.#randomJitterMs(world);
-    let lossProbability = 1 - (1 - lossRate) ** Math.ceil(transfer.bytes / segmentBytes);
+    let lossProbability = 1 - (1 - lossRate) ** Math.ceil(transfer.bytes / tcpSegmentBytes);
     for (let losses = 0; losses < retransmitsMax && lossProbability > 0 && world.random.next() < lossProbability; losses += 1) {
       randomMs += retransmitTimeoutMs * 2 ** losses;
       lossProbability = lossRate;
@@ -60,13 +60,13 @@ export class Shaper {
   }
 
   #randomJitterMs({ random }: ClockAndRandom): number {
-    const { jitterMs } = this.#segment;
+    const { jitterMs } = this.#linkSettings;
     return jitterMs === 0 ? 0 : random.next() * jitterMs;
   }
 
   #enqueue({ clock }: ClockAndRandom, transfer: Transfer): number {
     // Adds the transfer to its path's send queue, and returns the time until it has been sent.
-    const { bandwidthBytesPerSecond } = this.#segment;
+    const { bandwidthBytesPerSecond } = this.#linkSettings;
     if (!Number.isFinite(bandwidthBytesPerSecond)) return 0;
     const nowMs = clock.monotonicMs();
     const startMs = Math.max(nowMs, this.#freeAtMs.get(keyOf(transfer)) ?? 0);

@@ -14,7 +14,7 @@ export interface TargetNode {
  * Returns the nodes to which the load balancer may forward connections. Node conditions are ignored, because
  * the balancer has its own health checks.
  */
-export function targetNodes(nodes: readonly Node[], nodeNames: readonly string[]): TargetNode[] {
+export function selectTargetNodes(nodes: readonly Node[], nodeNames: readonly string[]): TargetNode[] {
   return nodes.flatMap(({ metadata: { name, labels }, status }) => {
     const host = status?.addresses?.find(({ type }) => type === 'InternalIP')?.address;
     const isTarget = nodeNames.includes(name) && labels?.[excludedLabel] === undefined;

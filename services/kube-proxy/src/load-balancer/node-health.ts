@@ -36,11 +36,11 @@ export class NodeHealth implements BackendHealth {
     );
   }
 
-  whenKnown(then: () => void): void {
-    this.#checks.whenFresh(then);
+  whenKnown(callback: () => void): void {
+    this.#checks.whenFresh(callback);
   }
 
-  usable(listener: DesiredListener): DesiredListener {
+  withHealthyBackends(listener: DesiredListener): DesiredListener {
     const checks = this.#checks;
     const hasProxyHealth = (health: Health) => (node: TargetNode) => checks.healthOf(proxyCheckName(node.name)) === health;
     // If no node responds, the checks themselves may be broken, for example by an expired certificate, so

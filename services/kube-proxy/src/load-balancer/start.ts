@@ -15,9 +15,9 @@ import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
 import { currentValueOf, type MaybeLive, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { ClusterNodes } from '../cluster-nodes.js';
-import { SilenceMirror } from '../proxy/silence-mirror.adapter.js';
+import { StallPropagator } from '../proxy/silence-mirror.adapter.js';
 import { TcpProxy } from '../proxy/tcp-proxy.adapter.js';
-import { buildBalancerListeners, type ListenersInput, targetNodes } from './listeners.js';
+import { buildBalancerListeners, type ListenersInput, selectTargetNodes } from './listeners.js';
 import { type HealthPorts, NodeHealth } from './node-health.js';
 import { publishedPortsController } from './notice-controller.js';
 import type { PublishedPorts } from './published-ports.js';
@@ -48,7 +48,7 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
   const healthChecks = new HealthChecks(world, wireProbes(context, tls));
   const health = new NodeHealth(healthChecks, config.healthPorts);
   const failureCounter = new ConnectionCounter(world.timers, telemetry.journal);
-  const mirror = new SilenceMirror(world.timers, log);
+  const mirror = new StallPropagator(world.timers, log);
   const proxy = new TcpProxy({
     world,
     telemetry,
@@ -70,15 +70,15 @@ export async function startLoadBalancer(world: World, config: LoadBalancerConfig
     proxy.apply(buildBalancerListeners({ publishedPorts, host, ...objects }));
     isReady = true;
   });
-  const stopping = new AbortController();
+  const stopController = new AbortController();
   const controllerBase = { world, log, tracer, client, events };
-  const controllersDone = runControllers([listenerSync, publishedPortsController(publishedPorts)], controllerBase, stopping.signal);
+  const controllersDone = runControllers([listenerSync, publishedPortsController(publishedPorts)], controllerBase, stopController.signal);
   return {
     address: server.address,
     role: () => 'serving',
     ready: () => isReady,
     stop: async () => {
-      stopping.abort();
+      stopController.abort();
       await controllersDone;
       for (const part of [proxy, mirror, healthChecks, events]) part.stop();
       failureCounter.flush();
@@ -109,7 +109,7 @@ function createListenerController(
       return async () => {
         const nodes = allNodes.list();
         if (nodes === undefined) return undefined;
-        const targets = targetNodes(nodes, currentValueOf(nodeNames));
+        const targets = selectTargetNodes(nodes, currentValueOf(nodeNames));
         apply({ services: services.list(), slices: slices.list(), nodes: targets });
         return undefined;
       };

@@ -1,10 +1,10 @@
-import type { TableWatch } from '@kubelab/component';
+import type { NftablesWatch } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import type { DesiredListener } from '../rules/rules.js';
-import { isInKernel, type ServiceTableInput, serviceTable } from './service-table.js';
+import { isInKernel, type ServiceTableInput, buildServiceTable } from './service-table.js';
 import { TableWriter } from './table-writer.js';
-import { staleFlows } from './udp-flows.js';
+import { findStaleFlows } from './udp-flows.js';
 
 const retryDelayMs = 1_000;
 const commandTimeoutMs = 20_000;
@@ -20,7 +20,7 @@ export interface KernelServicesOptions {
    * Detects when another program deletes the table. Without it, the rules are restored only at the next
    * change.
    */
-  readonly watch?: TableWatch | undefined;
+  readonly watch?: NftablesWatch | undefined;
   /** Called when the kernel has new rules for a port of a Service, once for all of its addresses. */
   readonly onRulesChanged: (listener: DesiredListener) => void;
 }
@@ -31,14 +31,14 @@ export interface KernelServicesOptions {
  */
 export class KernelServices {
   readonly #options: KernelServicesOptions;
-  readonly #table: TableWriter;
+  readonly #tableWriter: TableWriter;
   /** The latest input. */
   #latestInput: ServiceTableInput | undefined;
   /** The latest input, or undefined once the kernel has it. */
   #pendingInput: ServiceTableInput | undefined;
-  #writing: Promise<void> | undefined;
+  #writeTask: Promise<void> | undefined;
   #retryTimer: Timer | undefined;
-  #stopped = false;
+  #isStopped = false;
   #lastError = '';
   /** The endpoints of each port of a Service in the kernel. */
   #endpoints: ReadonlyMap<string, string> = new Map();
@@ -47,7 +47,7 @@ export class KernelServices {
 
   constructor(options: KernelServicesOptions) {
     this.#options = options;
-    this.#table = new TableWriter(options.world, options.table, {
+    this.#tableWriter = new TableWriter(options.world, options.table, {
       watch: options.watch,
       onRemoved: () => {
         if (this.#latestInput !== undefined) void this.apply(this.#latestInput);
@@ -62,23 +62,23 @@ export class KernelServices {
   apply(input: ServiceTableInput): Promise<void> {
     this.#latestInput = { ...input, listeners: input.listeners.filter(isInKernel) };
     this.#pendingInput = this.#latestInput;
-    this.#writing ??= this.#writeAll().finally(() => {
-      this.#writing = undefined;
+    this.#writeTask ??= this.#writeAll().finally(() => {
+      this.#writeTask = undefined;
     });
-    return this.#writing;
+    return this.#writeTask;
   }
 
   /** Waits for a change that is in progress. */
   async stop(): Promise<void> {
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#retryTimer?.cancel();
-    await this.#writing;
+    await this.#writeTask;
   }
 
   async #writeAll(): Promise<void> {
-    for (let nextInput = this.#pendingInput; nextInput !== undefined && !this.#stopped; nextInput = this.#pendingInput) {
+    for (let nextInput = this.#pendingInput; nextInput !== undefined && !this.#isStopped; nextInput = this.#pendingInput) {
       try {
-        await this.#table.write(serviceTable(nextInput));
+        await this.#tableWriter.write(buildServiceTable(nextInput));
         this.#lastError = '';
       } catch (error) {
         this.#logAndRetry(error);
@@ -120,15 +120,15 @@ export class KernelServices {
 
   /** Removes the conntrack entries for UDP endpoints that no longer serve. */
   async #clearStaleFlows({ listeners }: ServiceTableInput): Promise<void> {
-    const udp = listeners.filter(({ protocol }) => protocol === 'UDP');
+    const udpListeners = listeners.filter(({ protocol }) => protocol === 'UDP');
     const endpoints = JSON.stringify(
-      udp.map(({ key, backends, serving = backends }) => [key, serving.map(({ host }) => host)]),
+      udpListeners.map(({ key, backends, serving = backends }) => [key, serving.map(({ host }) => host)]),
     );
-    if (udp.length === 0 || endpoints === this.#lastClearedEndpoints) return;
+    if (udpListeners.length === 0 || endpoints === this.#lastClearedEndpoints) return;
     try {
       const family = this.#options.table.startsWith('ip6 ') ? 'ipv6' : 'ipv4';
       const entries = await this.#runConntrack(['-L', '-f', family, '-p', 'udp']);
-      for (const { host, port, endpoint } of staleFlows(entries, udp)) {
+      for (const { host, port, endpoint } of findStaleFlows(entries, udpListeners)) {
         const destinationArgs = ['--orig-dst', host, '--orig-port-dst', String(port)];
         await this.#runConntrack(['-D', '-f', family, '-p', 'udp', ...destinationArgs, '--reply-src', endpoint]);
       }

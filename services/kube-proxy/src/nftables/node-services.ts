@@ -1,5 +1,5 @@
 import { isIP, type Node, parseCidr } from '@kubelab/api';
-import type { TableWatch } from '@kubelab/component';
+import type { NftablesWatch } from '@kubelab/component';
 import { packetFilterCondition, serviceTableName } from '@kubelab/network-policy';
 import type { Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
@@ -22,7 +22,7 @@ export interface NodeServicesOptions {
   readonly nodeIpv6?: string | undefined;
   /** `loopback`: all nodes of the cluster share this machine and its network. */
   readonly network: 'loopback' | 'interface';
-  readonly watch?: TableWatch | undefined;
+  readonly watch?: NftablesWatch | undefined;
   /** All nodes of the cluster; undefined until they are known. Only called on the network `loopback`. */
   readonly listNodes: () => readonly Node[] | undefined;
 }
@@ -34,14 +34,14 @@ export class NodeServices {
   readonly #options: NodeServicesOptions;
   /** Each IP family has its own table. */
   readonly #tablesByNodeIp: ReadonlyMap<string, KernelServices>;
-  #warned = false;
+  #hasWarned = false;
 
   constructor(options: NodeServicesOptions) {
     this.#options = options;
     const { world, telemetry, watch } = options;
     this.#tablesByNodeIp = new Map(
       addressesOf(options).map((address) => {
-        const table = tableOf(options, address);
+        const table = tableNameOf(options, address);
         const onRulesChanged = (listener: DesiredListener) => this.#recordRuleChange(listener);
         return [address, new KernelServices({ world, log: telemetry.log, table, watch, onRulesChanged })];
       }),
@@ -50,8 +50,8 @@ export class NodeServices {
 
   /** Returns the listeners that the kernel cannot serve, and that are left to the userspace proxy. */
   userspaceListeners(listeners: readonly DesiredListener[]): DesiredListener[] {
-    const versions = [...this.#tablesByNodeIp.keys()].map(isIP);
-    return listeners.filter((listener) => !isInKernel(listener) || !versions.includes(isIP(listener.host)));
+    const ipVersions = [...this.#tablesByNodeIp.keys()].map(isIP);
+    return listeners.filter((listener) => !isInKernel(listener) || !ipVersions.includes(isIP(listener.host)));
   }
 
   /** Resolves after the first attempt to write the rules, even if it fails. */
@@ -95,8 +95,8 @@ export class NodeServices {
     const conditions = status?.conditions ?? [];
     const hasCondition = (type: string) =>
       conditions.some((condition) => condition.type === type && condition.status === 'True');
-    if (this.#warned || !hasCondition('Ready') || hasCondition(packetFilterCondition)) return;
-    this.#warned = true;
+    if (this.#hasWarned || !hasCondition('Ready') || hasCondition(packetFilterCondition)) return;
+    this.#hasWarned = true;
     this.#options.telemetry.log.warn(
       { node: this.#options.nodeName },
       'kubelab cannot filter the packets of these pods, so it does not apply NetworkPolicies to Services in the mode nftables',
@@ -131,7 +131,7 @@ export class NodeServices {
 export async function removeServiceTable(options: NodeServicesOptions): Promise<void> {
   try {
     for (const address of addressesOf(options))
-      await new TableWriter(options.world, tableOf(options, address)).write(undefined);
+      await new TableWriter(options.world, tableNameOf(options, address)).write(undefined);
   } catch (error) {
     options.telemetry.log.debug(
       { error },
@@ -150,7 +150,7 @@ function addressesOf({ nodeIp, nodeIpv6 }: NodeServicesOptions): string[] {
 }
 
 /** The tables of both families have the same name. */
-function tableOf({ network, nodeIp }: NodeServicesOptions, address: string): string {
+function tableNameOf({ network, nodeIp }: NodeServicesOptions, address: string): string {
   const family = isIP(address) === 6 ? 'ip6' : 'ip';
   return `${family} ${serviceTableName(network === 'loopback' ? nodeIp : undefined)}`;
 }

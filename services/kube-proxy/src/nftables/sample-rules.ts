@@ -1,13 +1,13 @@
 import type { World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import { runNetworkCommand } from './command.js';
-import { serviceTable } from './service-table.js';
+import { buildServiceTable } from './service-table.js';
 import { diffTables } from './table-change.js';
 
 /** Returns input for `nft -f` that needs the same kernel features as the rules of a real Service. */
 export function sampleServiceRules(isStrict: boolean): string {
   const backends = [{ host: '10.244.1.2', port: 80, name: 'sample', nodeName: 'node-1' }];
-  const table = serviceTable({
+  const table = buildServiceTable({
     listeners: [
       {
         key: 'sample',

@@ -123,7 +123,7 @@ const isRoutable = (host: string) => {
  * Translates the listeners of a node to the rules of its nftables table (README.md, "Tables"). The listeners
  * must be computed as for a node that shares no addresses with other nodes.
  */
-export function serviceTable(input: ServiceTableInput): NftTable {
+export function buildServiceTable(input: ServiceTableInput): NftTable {
   const family = familyOf(input.nodeIp);
   const parts: TableParts = { input, family, chains: new Map(baseChains(input.nodeIp)), sets: new Map() };
   const maps = {
@@ -140,7 +140,7 @@ export function serviceTable(input: ServiceTableInput): NftTable {
     const isWildcard = isAnyAddress(listener.host);
     const port = `${protocolOf(listener)} . ${listener.port}`;
     const key = isWildcard ? port : `${listener.host} . ${port}`;
-    const chain = serviceChain(parts, listener);
+    const chain = addServiceChain(parts, listener);
     if (chain !== undefined) (isWildcard ? maps.nodePorts : maps.services).set(key, `goto ${chain}`);
     const { backends, serving = backends } = listener;
     if (backends.length === 0) {
@@ -179,19 +179,19 @@ export function serviceTable(input: ServiceTableInput): NftTable {
  * number distinguishes a retransmission from a new connection that reuses the port.
  */
 function withPinnedHandshakes(table: NftTable, { ip }: Family): NftTable {
-  const syn = `${ip} saddr . tcp sport . tcp sequence`;
+  const synKey = `${ip} saddr . tcp sport . tcp sequence`;
   const mapTo = (field: string): NftSet => ({
-    type: `${syn} : ${field}`,
+    type: `${synKey} : ${field}`,
     isTypeof: true,
     more: handshakeLimits,
     elements: new Map(),
   });
-  const translated = `ct state new ct status dnat ${ip} saddr @own-pods meta mark and ${masqueradeMark} == 0`;
-  const recordSynRule = `add @syn-hosts { ${syn} : ${ip} daddr } add @syn-ports { ${syn} : tcp dport }`;
-  const repeatSynRule = `meta l4proto tcp dnat to ${syn} map @syn-hosts : ${syn} map @syn-ports`;
+  const dnatMatch = `ct state new ct status dnat ${ip} saddr @own-pods meta mark and ${masqueradeMark} == 0`;
+  const recordSynRule = `add @syn-hosts { ${synKey} : ${ip} daddr } add @syn-ports { ${synKey} : tcp dport }`;
+  const repeatSynRule = `meta l4proto tcp dnat to ${synKey} map @syn-hosts : ${synKey} map @syn-ports`;
   return {
     sets: new Map([...table.sets, ['syn-hosts', mapTo(`${ip} daddr`)], ['syn-ports', mapTo('tcp dport')]]),
-    chains: new Map([...table.chains, ['repeat-syn', [repeatSynRule]], ['record-syn', [`${translated} ${recordSynRule}`]]]),
+    chains: new Map([...table.chains, ['repeat-syn', [repeatSynRule]], ['record-syn', [`${dnatMatch} ${recordSynRule}`]]]),
     hooks: new Map([
       ...table.hooks,
       ['repeat-syn', 'type nat hook prerouting priority -101; policy accept;'],
@@ -211,7 +211,7 @@ interface TableParts {
 }
 
 /** Returns the chain that chooses an endpoint. Undefined if there is no endpoint for any client. */
-function serviceChain(parts: TableParts, listener: DesiredListener): string | undefined {
+function addServiceChain(parts: TableParts, listener: DesiredListener): string | undefined {
   const { backends, bySource = [] } = listener;
   const internalRules = bySource.flatMap((group) => {
     if (group.backends.length === 0) return [];

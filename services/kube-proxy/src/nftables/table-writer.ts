@@ -1,4 +1,4 @@
-import type { TableWatch } from '@kubelab/component';
+import type { NftablesWatch } from '@kubelab/component';
 import type { World } from '@kubelab/world';
 import { runNetworkCommand } from './command.js';
 import type { NftTable } from './table.js';
@@ -9,14 +9,14 @@ import { diffTables } from './table-change.js';
  * table.
  */
 export interface RemovalWatcher {
-  readonly watch: TableWatch | undefined;
+  readonly watch: NftablesWatch | undefined;
   readonly onRemoved: () => void;
 }
 
 /** Keeps one nftables table in the desired state. Calls must not overlap. */
 export class TableWriter {
   readonly #world: World;
-  readonly #table: string;
+  readonly #tableName: string;
   readonly #watcher: RemovalWatcher | undefined;
   /** The contents of the table in the kernel. Undefined: unknown, so the next change replaces the table. */
   #appliedTable: NftTable | undefined;
@@ -24,10 +24,10 @@ export class TableWriter {
   /** Another process has removed the table, perhaps while it was being changed. */
   #wasRemoved = false;
 
-  /** `table` is the address family and the name, such as `ip kube-proxy`. */
-  constructor(world: World, table: string, watcher?: RemovalWatcher) {
+  /** `tableName` is the address family and the name, such as `ip kube-proxy`. */
+  constructor(world: World, tableName: string, watcher?: RemovalWatcher) {
     this.#world = world;
-    this.#table = table;
+    this.#tableName = tableName;
     this.#watcher = watcher;
   }
 
@@ -48,8 +48,8 @@ export class TableWriter {
 
   async #remove(): Promise<void> {
     if (this.#isAbsent) return;
-    this.#watcher?.watch?.unwatch(this.#table);
-    await this.#runNft(`add table ${this.#table}\ndelete table ${this.#table}`);
+    this.#watcher?.watch?.unwatch(this.#tableName);
+    await this.#runNft(`add table ${this.#tableName}\ndelete table ${this.#tableName}`);
     this.#appliedTable = undefined;
     this.#isAbsent = true;
   }
@@ -57,12 +57,12 @@ export class TableWriter {
   async #update(desiredTable: NftTable): Promise<void> {
     if (this.#wasRemoved) this.#appliedTable = undefined;
     this.#wasRemoved = false;
-    const { apply, cleanUp } = diffTables(this.#table, this.#appliedTable, desiredTable);
+    const { apply, cleanUp } = diffTables(this.#tableName, this.#appliedTable, desiredTable);
     if (apply !== '') await this.#runNft(apply);
     this.#isAbsent = false;
     if (cleanUp !== '') await this.#runNft(cleanUp);
     this.#appliedTable = desiredTable;
-    this.#watcher?.watch?.watch(this.#table, () => {
+    this.#watcher?.watch?.watch(this.#tableName, () => {
       this.#wasRemoved = true;
       this.#watcher?.onRemoved();
     });

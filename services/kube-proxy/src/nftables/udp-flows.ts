@@ -15,12 +15,12 @@ export interface UdpFlows {
  * had endpoints. The kernel would keep them as long as their clients send. `conntrackOutput` is the output of
  * `conntrack -L`. Pure.
  */
-export function staleFlows(conntrackOutput: string, listeners: readonly DesiredListener[]): UdpFlows[] {
-  const serving = new Map<string, ReadonlySet<string>>();
+export function findStaleFlows(conntrackOutput: string, listeners: readonly DesiredListener[]): UdpFlows[] {
+  const endpointsByAddress = new Map<string, ReadonlySet<string>>();
   for (const { protocol, host, port, backends, serving: servingBackends = backends } of listeners)
     if (protocol === 'UDP')
-      serving.set(`${isAnyAddress(host) ? '' : host}:${port}`, new Set(servingBackends.map(({ host: backendHost }) => backendHost)));
-  const stale = new Map<string, UdpFlows>();
+      endpointsByAddress.set(`${isAnyAddress(host) ? '' : host}:${port}`, new Set(servingBackends.map(({ host: backendHost }) => backendHost)));
+  const staleByKey = new Map<string, UdpFlows>();
   for (const line of conntrackOutput.split('\n')) {
     const flow = parseEntry(line);
     if (flow === undefined) continue;
@@ -28,10 +28,10 @@ export function staleFlows(conntrackOutput: string, listeners: readonly DesiredL
     // Match a NodePort only if the entry was translated. Otherwise it may be unrelated traffic to the same
     // port number on another host.
     const endpoints =
-      serving.get(`${host}:${port}`) ?? (host === endpoint ? undefined : serving.get(`:${port}`));
-    if (endpoints !== undefined && !endpoints.has(endpoint)) stale.set(`${host}:${port} ${endpoint}`, flow);
+      endpointsByAddress.get(`${host}:${port}`) ?? (host === endpoint ? undefined : endpointsByAddress.get(`:${port}`));
+    if (endpoints !== undefined && !endpoints.has(endpoint)) staleByKey.set(`${host}:${port} ${endpoint}`, flow);
   }
-  return [...stale.values()];
+  return [...staleByKey.values()];
 }
 
 /**

@@ -97,7 +97,7 @@ export function buildFilterTable(input: FilterInput): FilterTable {
       selfPairs.set(`${address} . ${address}`, '');
     }
     for (const direction of isLocalPod ? (['ingress', 'egress'] as const) : (['ingress'] as const)) {
-      const policies = index.selecting(pod, direction);
+      const policies = index.policiesSelecting(pod, direction);
       if (policies.length === 0 || addresses.length === 0) continue;
       const rules = policies.flatMap((policy) =>
         policy.rules.flatMap((rule, ruleIndex) =>
@@ -179,8 +179,8 @@ function resolveNamedPort(pod: PodFacts, { name, protocol }: Extract<Ports, { na
 /** Returns a match for all pods of the rule's peers together, and one for each ipBlock. */
 function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleInput): string[] {
   if (rule.peers === undefined) return [''];
-  const side = `${family.ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;
-  const blockMatches = rule.peers.flatMap((peer) => (peer.kind === 'block' ? blockMatch(peer, side, family) : []));
+  const addressField = `${family.ip} ${direction === 'ingress' ? 'saddr' : 'daddr'}`;
+  const blockMatches = rule.peers.flatMap((peer) => (peer.kind === 'block' ? blockMatch(peer, addressField, family) : []));
   if (!rule.peers.some(({ kind }) => kind === 'pods')) return blockMatches;
   const setName = `p${hashOf(name)}`;
   if (!sets.has(setName)) {
@@ -193,17 +193,17 @@ function peerMatches({ index, family, pod, direction, rule, name, sets }: RuleIn
     }
     sets.set(setName, { type: family.type, elements });
   }
-  return [`${side} @${setName} `, ...blockMatches];
+  return [`${addressField} @${setName} `, ...blockMatches];
 }
 
 function blockMatch(
   { cidr, except }: Extract<Peer, { kind: 'block' }>,
-  side: string,
+  addressField: string,
   { version }: Family,
 ): string[] {
   if (cidr.address.version !== version) return [];
   const exceptions = except.filter(({ address }) => address.version === version).map(cidrText);
-  return [`${side} ${cidrText(cidr)} ${exceptions.map((excluded) => `${side} != ${excluded} `).join('')}`];
+  return [`${addressField} ${cidrText(cidr)} ${exceptions.map((excluded) => `${addressField} != ${excluded} `).join('')}`];
 }
 
 /**

@@ -1,12 +1,12 @@
 import type { EndpointSlice, Node } from '@kubelab/api';
 import { type Client, Informer } from '@kubelab/client';
-import type { TableWatch } from '@kubelab/component';
+import type { NftablesWatch } from '@kubelab/component';
 import { PolicyFeed, packetFilterCondition, verdictText } from '@kubelab/network-policy';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { type NodeAddresses, nodeHosts } from '../node-hosts.js';
 import { PacketFilter } from './packet-filter.js';
-import { type PolicyCheck, verdictOn } from './permits.js';
+import { type PolicyCheck, evaluatePolicies } from './permits.js';
 import { SocketOwners } from './socket-owners.adapter.js';
 
 export interface NodePoliciesOptions {
@@ -17,7 +17,7 @@ export interface NodePoliciesOptions {
   readonly slices: Informer<EndpointSlice>;
   /** Contains the object of this node. */
   readonly nodes: Informer<Node>;
-  readonly watch: TableWatch;
+  readonly watch: NftablesWatch;
   /** This node's name and addresses. */
   readonly localNode: NodeAddresses & { readonly nodeName: string };
 }
@@ -53,7 +53,7 @@ export class NodePolicies {
     const nodeIps = () => (hasPodNetworks(nodes.get(nodeName)) ? localIps : undefined);
     this.permits = (connection, trace) => {
       const index = this.#policyFeed.currentIndex();
-      const verdict = index && verdictOn(index, connection(), { socketOwners, nodeIps: nodeIps() });
+      const verdict = index && evaluatePolicies(index, connection(), { socketOwners, nodeIps: nodeIps() });
       if (trace !== undefined) trace.policy = verdictText(verdict);
       return verdict?.allowed ?? true;
     };
@@ -64,7 +64,7 @@ export class NodePolicies {
     this.#policyFeed.start();
     void this.#policyFeed.whenSynced().then(() => {
       this.isSynced = true;
-      this.#packetFilter.soon();
+      this.#packetFilter.scheduleSync();
       onSynced();
     });
   }

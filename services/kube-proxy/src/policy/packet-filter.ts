@@ -1,6 +1,6 @@
 import type { Node, Pod } from '@kubelab/api';
 import type { Informer } from '@kubelab/client';
-import type { TableWatch } from '@kubelab/component';
+import type { NftablesWatch } from '@kubelab/component';
 import {
   filterTableName,
   type PolicyFeed,
@@ -27,7 +27,7 @@ export interface PacketFilterOptions {
   readonly policies: Pick<PolicyFeed, 'currentIndex' | 'synced' | 'nodes' | 'onChange'>;
   readonly nodes: Pick<Informer<Node>, 'get' | 'addHandlers'>;
   readonly nodeName: string;
-  readonly watch?: TableWatch | undefined;
+  readonly watch?: NftablesWatch | undefined;
   /** See FilterInput. */
   readonly checksOtherNodes?: boolean | undefined;
 }
@@ -41,30 +41,30 @@ export class PacketFilter {
   readonly #options: PacketFilterOptions;
   /** One table for each IP family. Undefined until the node's pod CIDRs are known. */
   #tables: readonly { readonly podCidr: string; readonly table: TableWriter }[] | undefined;
-  #timer: Timer | undefined;
-  #work: Promise<void> = Promise.resolve();
-  #stopped = false;
+  #syncTimer: Timer | undefined;
+  #syncQueue: Promise<void> = Promise.resolve();
+  #isStopped = false;
   #lastError = '';
   #calculationMs = 0;
 
   constructor(options: PacketFilterOptions) {
     this.#options = options;
-    options.policies.onChange(() => this.soon());
-    options.nodes.addHandlers({ changed: () => this.soon() });
+    options.policies.onChange(() => this.scheduleSync());
+    options.nodes.addHandlers({ changed: () => this.scheduleSync() });
   }
 
   /** Schedules a sync of the rules. Call it after each change. */
-  soon(waitMs = Math.max(syncDelayMs, this.#calculationMs * pauseFactor)): void {
-    if (this.#stopped) return;
-    this.#timer ??= this.#options.world.timers.setTimeout(() => {
-      this.#timer = undefined;
-      this.#work = this.#work.then(() => this.#sync());
+  scheduleSync(waitMs = Math.max(syncDelayMs, this.#calculationMs * pauseFactor)): void {
+    if (this.#isStopped) return;
+    this.#syncTimer ??= this.#options.world.timers.setTimeout(() => {
+      this.#syncTimer = undefined;
+      this.#syncQueue = this.#syncQueue.then(() => this.#sync());
     }, waitMs);
   }
 
   stop(): void {
-    this.#stopped = true;
-    this.#timer?.cancel();
+    this.#isStopped = true;
+    this.#syncTimer?.cancel();
   }
 
   async #sync(): Promise<void> {
@@ -72,10 +72,10 @@ export class PacketFilter {
     const node = nodes.get(nodeName);
     const podCidr = node?.spec?.podCIDR;
     const condition = node?.status?.conditions?.find(({ type }) => type === packetFilterCondition);
-    if (this.#stopped || podCidr === undefined || condition?.status !== 'True' || !policies.synced) return;
+    if (this.#isStopped || podCidr === undefined || condition?.status !== 'True' || !policies.synced) return;
     this.#tables ??= [...new Set([podCidr, ...(node?.spec?.podCIDRs ?? [])])].map((range) => {
       const name = `${range.includes(':') ? 'ip6' : 'ip'} ${filterTableName(podCidr)}`;
-      return { podCidr: range, table: new TableWriter(world, name, { watch, onRemoved: () => this.soon() }) };
+      return { podCidr: range, table: new TableWriter(world, name, { watch, onRemoved: () => this.scheduleSync() }) };
     });
     const index = policies.currentIndex();
     this.#calculationMs = 0;
@@ -88,7 +88,7 @@ export class PacketFilter {
       if (text !== this.#lastError)
         log.error({ error }, 'the packet filter could not be changed; it is retried');
       this.#lastError = text;
-      this.soon(retryDelayMs);
+      this.scheduleSync(retryDelayMs);
     }
   }
 
@@ -98,9 +98,9 @@ export class PacketFilter {
       .nodes()
       .flatMap(({ status }) => (status?.addresses ?? []).map(({ address }) => address));
     const isLocal = (pod: Pod) => pod.spec?.nodeName === nodeName;
-    const startedMs = world.clock.monotonicMs();
+    const startedAtMs = world.clock.monotonicMs();
     const rules = buildFilterTable({ index, podCidr, nodes, isLocal, checksOtherNodes });
-    this.#calculationMs += world.clock.monotonicMs() - startedMs;
+    this.#calculationMs += world.clock.monotonicMs() - startedAtMs;
     return rules;
   }
 }

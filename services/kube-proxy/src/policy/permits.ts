@@ -41,7 +41,7 @@ export function isLocalClient({ client, service }: Pick<ProxiedConnection, 'clie
  * the proxy can check the connection. A node always reaches its own pods. Returns undefined if no policy
  * applies, or if a local client cannot be matched to a pod.
  */
-export function verdictOn(
+export function evaluatePolicies(
   index: PolicyIndex,
   { client, service, backend, protocol }: ProxiedConnection,
   { socketOwners, nodeIps }: LocalClients = {},
@@ -52,7 +52,7 @@ export function verdictOn(
   const nodeIp = nodeIps?.find((address) => isIP(address) === isIP(backend.host));
   if (nodeIp !== undefined) return allowed(index, { from: { address: nodeIp }, ...target });
   // Look up the client's process only if the result can change the verdict.
-  const isIsolated = 'pod' in target.to && index.selecting(target.to.pod, 'ingress').length > 0;
+  const isIsolated = 'pod' in target.to && index.policiesSelecting(target.to.pod, 'ingress').length > 0;
   if (!isIsolated && !index.isolatesEgress) return undefined;
   const address = socketOwners?.findPodAddress({ client, service, protocol });
   const pod = address === undefined ? undefined : index.partyAt(address);

@@ -50,7 +50,7 @@ export class SocketOwners {
   readonly #clock: Clock;
   #recentPids: string[] = [];
   #currentSecond = 0;
-  #searches = 0;
+  #searchesThisSecond = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -84,10 +84,10 @@ export class SocketOwners {
 
   *#search(connection: SocketEnds): Search {
     const second = Math.floor(this.#clock.monotonicMs() / 1_000);
-    if (second !== this.#currentSecond) this.#searches = 0;
+    if (second !== this.#currentSecond) this.#searchesThisSecond = 0;
     this.#currentSecond = second;
-    this.#searches += 1;
-    if (this.#searches > searchesPerSecondMax) return undefined;
+    this.#searchesThisSecond += 1;
+    if (this.#searchesThisSecond > searchesPerSecondMax) return undefined;
     const inode = yield* findSocketInode(connection);
     const pid = inode === undefined ? undefined : yield* this.#ownerPidOf(`socket:[${inode}]`);
     if (pid === undefined) return undefined;

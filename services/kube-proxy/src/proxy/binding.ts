@@ -37,8 +37,8 @@ export class Binding {
   readonly #options: BindingOptions;
   readonly #unwatch: (() => void) | undefined;
   #retryTimer: Timer | undefined;
-  #waitMs = firstRetryMs;
-  #trying = false;
+  #backoffMs = firstRetryMs;
+  #isTrying = false;
   #isBound = false;
   #isClosed = false;
   /** The code of the last logged error. */
@@ -47,7 +47,7 @@ export class Binding {
   constructor(options: BindingOptions) {
     this.#options = options;
     this.#unwatch = options.neighbours?.watch(() => {
-      this.#waitMs = firstRetryMs;
+      this.#backoffMs = firstRetryMs;
       void this.#tryListen();
     });
     this.firstAttempt = this.#tryListen();
@@ -64,9 +64,9 @@ export class Binding {
   }
 
   async #tryListen(): Promise<void> {
-    if (this.#isBound || this.#trying || this.#isClosed) return;
+    if (this.#isBound || this.#isTrying || this.#isClosed) return;
     const { world, log, address, service, listen } = this.#options;
-    this.#trying = true;
+    this.#isTrying = true;
     this.#retryTimer?.cancel();
     try {
       await listen();
@@ -79,7 +79,7 @@ export class Binding {
       this.#reportError(error as NodeJS.ErrnoException);
       this.#retryTimer = world.timers.setTimeout(() => void this.#tryListen(), this.#nextWaitMs());
     } finally {
-      this.#trying = false;
+      this.#isTrying = false;
     }
   }
 
@@ -93,8 +93,8 @@ export class Binding {
   #nextWaitMs(): number {
     const { neighbours, world } = this.#options;
     if (neighbours === undefined) return retryMs;
-    const waitMs = this.#waitMs;
-    this.#waitMs = Math.min(waitMs * 2, retryMsMax);
+    const waitMs = this.#backoffMs;
+    this.#backoffMs = Math.min(waitMs * 2, retryMsMax);
     // Align the longest retry interval across all bindings, so that the process wakes up once for all of
     // them.
     return waitMs < retryMsMax ? waitMs : retryMsMax - (world.clock.monotonicMs() % retryMsMax);

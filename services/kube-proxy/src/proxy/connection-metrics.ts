@@ -30,13 +30,13 @@ export function withRetryMetric(
  */
 export function registerConnectionMetrics(metrics: Metrics): ConnectionCounts {
   const counts = { accepted: 0, closed: 0 };
-  const total = metrics.counter(
+  const totalCounter = metrics.counter(
     'kubelab_proxy_connections_total',
     'TCP connections that the proxy accepted.',
   );
   const openGauge = metrics.gauge('kubelab_proxy_open_connections', 'TCP connections that are open.');
   metrics.onCollect(() => {
-    total.set({}, counts.accepted);
+    totalCounter.set({}, counts.accepted);
     openGauge.set({}, counts.accepted - counts.closed);
   });
   return counts;

@@ -11,7 +11,7 @@ import { withRetryMetric } from './connection-metrics.js';
 import { HealthCheckServer } from './health-check-server.adapter.js';
 import type { OpenLink } from './link.js';
 import { LocalNeighbours } from './neighbours.adapter.js';
-import { SilenceMirror } from './silence-mirror.adapter.js';
+import { StallPropagator } from './silence-mirror.adapter.js';
 import { StallCounter } from './stall-counter.js';
 import { TcpProxy } from './tcp-proxy.adapter.js';
 import { UdpProxy } from './udp-proxy.adapter.js';
@@ -40,10 +40,10 @@ export class DataPlane {
   readonly #spans: ProxySpans;
   readonly #neighbours: LocalNeighbours | undefined;
   readonly #counter: ConnectionCounter;
-  readonly #stalls: StallCounter;
-  readonly #stallPropagator: SilenceMirror;
-  readonly #tcp: TcpProxy;
-  readonly #udp: UdpProxy;
+  readonly #stallCounter: StallCounter;
+  readonly #stallPropagator: StallPropagator;
+  readonly #tcpProxy: TcpProxy;
+  readonly #udpProxy: UdpProxy;
   readonly #healthServers: readonly HealthCheckServer[];
   readonly #needsFallbackPorts = lowestAllowedPort() > 0;
 
@@ -52,12 +52,12 @@ export class DataPlane {
     this.#spans = spans;
     this.#neighbours = meetingAddress === undefined ? undefined : new LocalNeighbours(world, meetingAddress);
     this.#counter = new ConnectionCounter(world.timers, telemetry.journal);
-    this.#stalls = new StallCounter(world.timers, telemetry);
-    this.#stallPropagator = new SilenceMirror(world.timers, telemetry.log);
+    this.#stallCounter = new StallCounter(world.timers, telemetry);
+    this.#stallPropagator = new StallPropagator(world.timers, telemetry.log);
     const counter = withRetryMetric(this.#counter, telemetry.metrics);
-    const shared = { ...options, counter, neighbours: this.#neighbours };
-    this.#tcp = new TcpProxy({ ...shared, mirror: this.#stallPropagator, stalled: this.#stalls.add });
-    this.#udp = new UdpProxy(shared);
+    const proxyOptions = { ...options, counter, neighbours: this.#neighbours };
+    this.#tcpProxy = new TcpProxy({ ...proxyOptions, mirror: this.#stallPropagator, onStalled: this.#stallCounter.add });
+    this.#udpProxy = new UdpProxy(proxyOptions);
     this.#healthServers = healthHosts.map((host) => new HealthCheckServer({ world, log: telemetry.log, host }));
   }
 
@@ -80,15 +80,15 @@ export class DataPlane {
   ): void {
     for (const server of this.#healthServers) server.apply(healthChecks);
     this.#spans.traceRuleUpdate(() => {
-      const tcp = listeners.filter(({ protocol }) => protocol !== 'UDP');
-      this.#tcp.apply(this.#needsFallbackPorts ? withFallbackPorts(tcp) : tcp);
-      this.#udp.apply(listeners.filter(({ protocol }) => protocol === 'UDP'));
+      const tcpListeners = listeners.filter(({ protocol }) => protocol !== 'UDP');
+      this.#tcpProxy.apply(this.#needsFallbackPorts ? withFallbackPorts(tcpListeners) : tcpListeners);
+      this.#udpProxy.apply(listeners.filter(({ protocol }) => protocol === 'UDP'));
       return applyKernelRules?.();
     });
   }
 
   hostsInUse(): string[] {
-    return this.#tcp.hostsInUse();
+    return this.#tcpProxy.hostsInUse();
   }
 
   /** Applies a change of the faults to open connections immediately, including idle ones. */
@@ -98,10 +98,10 @@ export class DataPlane {
 
   stop(): void {
     for (const server of this.#healthServers) server.stop();
-    this.#tcp.stop();
-    this.#udp.stop();
+    this.#tcpProxy.stop();
+    this.#udpProxy.stop();
     this.#stallPropagator.stop();
-    this.#stalls.flush();
+    this.#stallCounter.flush();
     this.#counter.flush();
     this.#neighbours?.close();
   }

@@ -7,7 +7,7 @@ const queuedChunksMax = 1_024;
 
 export interface DelayLineOptions extends Pick<StreamReader, 'onEnd' | 'onError'> {
   readonly link: Link;
-  readonly way: TrafficDirection;
+  readonly direction: TrafficDirection;
   readonly from: TcpStream;
   readonly to: TcpStream;
 }
@@ -26,7 +26,7 @@ export class DelayLine implements StreamReader {
   }[] = [];
   #queuedBytes = 0;
   #resetAtMs: number | undefined;
-  #wait: ReturnType<Link['wait']> | undefined;
+  #waitTimer: ReturnType<Link['wait']> | undefined;
   #isWriting = false;
   #isPaused = false;
   /** True once the source has sent FIN or RST. */
@@ -38,9 +38,9 @@ export class DelayLine implements StreamReader {
   }
 
   onData(bytes: Uint8Array): void {
-    const { link, way } = this.#options;
+    const { link, direction } = this.#options;
     if (this.#applyResetFault()) return;
-    const extraDelayMs = link.scheduleChunk(way, bytes.byteLength);
+    const extraDelayMs = link.scheduleChunk(direction, bytes.byteLength);
     // Copy the bytes, because the stream reuses its buffer.
     this.#queue.push({ arrivedAtMs: link.monotonicMs(), extraDelayMs, bytes: Buffer.from(bytes) });
     this.#queuedBytes += bytes.byteLength;
@@ -61,13 +61,13 @@ export class DelayLine implements StreamReader {
 
   close(): void {
     this.#isClosed = true;
-    this.#wait?.cancel();
+    this.#waitTimer?.cancel();
   }
 
   /** Resets the connection and returns true if a reset fault affects this direction. */
   #applyResetFault(): boolean {
-    const { link, way, from, onError } = this.#options;
-    if (!link.shouldReset(way)) return false;
+    const { link, direction, from, onError } = this.#options;
+    if (!link.shouldReset(direction)) return false;
     this.close();
     from.reset();
     onError();
@@ -75,17 +75,17 @@ export class DelayLine implements StreamReader {
   }
 
   #flush(): void {
-    const { link, way, from, to, onEnd, onError } = this.#options;
-    this.#wait?.cancel();
+    const { link, direction, from, to, onEnd, onError } = this.#options;
+    this.#waitTimer?.cancel();
     while (!this.#isClosed) {
       // A reset does not wait for a receiver that has stopped reading.
       const nextChunk = this.#isWriting ? undefined : this.#queue[0];
       const arrivedMs = nextChunk?.arrivedAtMs ?? this.#resetAtMs;
       if (arrivedMs === undefined) break;
       const holdMs = nextChunk?.extraDelayMs?.() ?? 0;
-      const remainingMs = arrivedMs + holdMs + link.delayMs(way) - link.monotonicMs();
+      const remainingMs = arrivedMs + holdMs + link.delayMs(direction) - link.monotonicMs();
       if (remainingMs > 0) {
-        this.#wait = link.wait(remainingMs, () => this.#flush());
+        this.#waitTimer = link.wait(remainingMs, () => this.#flush());
         break;
       }
       // Check again, because reset faults do not apply during a partition, which may have just ended.

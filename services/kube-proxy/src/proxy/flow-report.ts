@@ -24,17 +24,17 @@ export class FlowReport {
   constructor(timers: Timers, trace: HopTrace | undefined, onSettled: (outcome: CountedOutcome) => void) {
     this.trace = trace;
     this.#onSettled = onSettled;
-    this.#timer = timers.setTimeout(() => this.unanswered(), assumeSuccessAfterMs);
+    this.#timer = timers.setTimeout(() => this.onNoResponse(), assumeSuccessAfterMs);
   }
 
   /** Called when the wait for a response times out, or the flow is closed. */
-  unanswered(): void {
+  onNoResponse(): void {
     this.settle('succeeded', 'no answer');
   }
 
   /** Called when a partition has dropped a datagram or its response. */
   onPartitioned(): void {
-    if (this.backend !== undefined) this.trace?.tried(this.backend, 'partitioned');
+    if (this.backend !== undefined) this.trace?.recordAttempt(this.backend, 'partitioned');
     this.settle('failed');
   }
 
@@ -45,7 +45,7 @@ export class FlowReport {
     this.#onSettled(outcome === 'succeeded' && this.isRetried ? 'retried' : outcome);
     this.#onSettled = undefined;
     if (outcome === 'succeeded' && this.backend !== undefined) {
-      this.trace?.tried(this.backend, 'connected');
+      this.trace?.recordAttempt(this.backend, 'connected');
       this.trace?.end('ok', reason);
     } else this.trace?.giveUp();
     this.trace = undefined;

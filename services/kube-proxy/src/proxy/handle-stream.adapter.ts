@@ -99,13 +99,13 @@ export class HandleStream implements TcpStream {
     this.#handle.readStart();
   }
 
-  write(bytes: Uint8Array, written: () => void): boolean {
+  write(bytes: Uint8Array, onWritten: () => void): boolean {
     if (this.#isClosed) return true;
     const { state, lastWriteWasAsync } = this.#nodeTcp;
     const request = takeWriteRequest(this.#nodeTcp);
     const error = this.#handle.writeBuffer(request, bytes);
     if (error !== 0) {
-      this.#writeFailed(error);
+      this.#onWriteFailed(error);
       return this.#isClosed;
     }
     if (state[lastWriteWasAsync] === 0) {
@@ -116,8 +116,8 @@ export class HandleStream implements TcpStream {
     request.buffer = bytes;
     request.oncomplete = (status) => {
       if (this.#isClosed) return;
-      if (status === 0) written();
-      else this.#writeFailed(status);
+      if (status === 0) onWritten();
+      else this.#onWriteFailed(status);
     };
     return false;
   }
@@ -126,7 +126,7 @@ export class HandleStream implements TcpStream {
    * Defers a reset until the remaining bytes are read. A server may reject an upload with a response and a
    * reset, and the response must still be read.
    */
-  #writeFailed(error: number): void {
+  #onWriteFailed(error: number): void {
     if (resetErrors.has(error) && !this.#isPaused && !this.#isReadClosed) this.#isReset = true;
     else this.#reader.onError();
   }

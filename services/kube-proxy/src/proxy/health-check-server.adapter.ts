@@ -41,7 +41,7 @@ export class HealthCheckServer {
   }
 
   /** Resolves when binding has been tried once for every port. */
-  async settled(): Promise<void> {
+  async whenBindAttempted(): Promise<void> {
     await Promise.all([...this.#listeners.values()].map(({ binding }) => binding?.firstAttempt));
   }
 

@@ -8,23 +8,23 @@ export type TrafficDirection = 'toBackend' | 'toClient';
  */
 export interface Link {
   /** The current delay: 0 without a fault, Infinity during a partition. */
-  delayMs(way: TrafficDirection): number;
+  delayMs(direction: TrafficDirection): number;
   /** Whether no fault affects this direction. */
-  isUnaffected(way: TrafficDirection): boolean;
+  isUnaffected(direction: TrafficDirection): boolean;
   /**
    * Call this once for each chunk of TCP data. The returned function gives the milliseconds that jitter, loss
    * and bandwidth limits add to the chunk's delay, excluding faults that have been healed since.
    */
-  scheduleChunk(way: TrafficDirection, bytes: number): () => number;
+  scheduleChunk(direction: TrafficDirection, bytes: number): () => number;
   /** Whether data in this direction resets the connection. */
-  shouldReset(way: TrafficDirection): boolean;
+  shouldReset(direction: TrafficDirection): boolean;
   /** Calls `send` immediately, later or never. Returns false if a partition drops the datagram. */
-  forwardDatagram(way: TrafficDirection, bytes: number, send: () => void): boolean;
+  forwardDatagram(direction: TrafficDirection, bytes: number, send: () => void): boolean;
   /**
-   * Calls `then` once, asynchronously: after `waitMs` (may be Infinity), or earlier if the delay may have
+   * Calls `callback` once, asynchronously: after `waitMs` (may be Infinity), or earlier if the delay may have
    * changed.
    */
-  wait(waitMs: number, then: () => void): { cancel(): void };
+  wait(waitMs: number, callback: () => void): { cancel(): void };
   monotonicMs(): number;
 }
 

@@ -17,9 +17,9 @@ export async function requireListeningBackend({
 }: DesiredListener): Promise<void> {
   const [backend] = backends;
   if (afterBackend !== true || backend === undefined || !isLocalAddress(backend.host)) return;
-  const table = await readFile(`/proc/net/${protocol.toLowerCase()}`, 'utf8');
+  const socketTable = await readFile(`/proc/net/${protocol.toLowerCase()}`, 'utf8');
   const backendAddress = procNetAddress(backend);
-  const isListening = table.split('\n').some((line) => {
+  const isListening = socketTable.split('\n').some((line) => {
     const [, localAddress, , state] = line.trim().split(/\s+/);
     return localAddress === backendAddress && state === listeningStates[protocol];
   });

@@ -6,7 +6,7 @@ const retryMs = 250;
 /** Signals within this time lead to one call of the watchers. */
 const debounceMs = 5;
 const neighboursMax = 1_024;
-const signal = Buffer.from('.');
+const addressFreedSignal = Buffer.from('.');
 
 /**
  * Lets the kube-proxies of one machine notify each other when a shared Service address becomes free. The
@@ -42,7 +42,7 @@ export class LocalNeighbours implements Neighbours {
   }
 
   notifyAddressFreed(): void {
-    for (const peer of this.#peers) peer.write(signal);
+    for (const peer of this.#peers) peer.write(addressFreedSignal);
   }
 
   close(): void {
@@ -96,7 +96,7 @@ export class LocalNeighbours implements Neighbours {
   }
 
   #relaySignal(sender?: Socket): void {
-    for (const peer of this.#peers) if (peer !== sender) peer.write(signal);
+    for (const peer of this.#peers) if (peer !== sender) peer.write(addressFreedSignal);
   }
 
   #notifyWatchers(): void {

@@ -30,7 +30,7 @@ export interface MonitoredConnection {
 /** `waiting`: the unreachable peer is probed until it returns. `muted`: incoming packets are dropped. */
 type Mode = 'normal' | 'waiting' | 'muted';
 
-class Side {
+class ConnectionSide {
   readonly stream: TcpStream;
   readonly peer = new PeerState();
   mode: Mode = 'normal';
@@ -71,7 +71,7 @@ class Side {
 
 interface Entry {
   /** The client, then the backend if it is connected. */
-  readonly sides: Side[];
+  readonly sides: ConnectionSide[];
   /**
    * True after the first check. Only long-lived connections are probed, so short ones cost no system call.
    */
@@ -84,10 +84,10 @@ interface Entry {
  * other side, so that its keepalives and timeouts fire as on a direct connection. All state is in socket
  * options, which disappear with the sockets.
  */
-export class SilenceMirror {
+export class StallPropagator {
   readonly #timers: Timers;
   readonly #log: Logger;
-  readonly #table = new SocketTable();
+  readonly #socketTable = new SocketTable();
   readonly #entries = new Map<MonitoredConnection, Entry>();
   #timer: Timer | undefined;
   #hasSockDiag = false;
@@ -102,7 +102,7 @@ export class SilenceMirror {
   /** Adds the client's stream first, and the backend's when it is connected. */
   add(connection: MonitoredConnection, stream: TcpStream): void {
     const entry = this.#entries.get(connection) ?? { sides: [], isLongLived: false };
-    entry.sides.push(new Side(stream));
+    entry.sides.push(new ConnectionSide(stream));
     this.#entries.set(connection, entry);
     this.#schedule(checkIntervalMs);
   }
@@ -118,7 +118,7 @@ export class SilenceMirror {
 
   /** Synchronously mutes and unmutes sockets according to the faults and the latest socket states. */
   sync(): void {
-    const changes: { side: Side; mode: Mode; descriptor: number; options: SocketOption[] }[] = [];
+    const changes: { side: ConnectionSide; mode: Mode; descriptor: number; options: SocketOption[] }[] = [];
     for (const [connection, { sides }] of this.#entries) {
       const cause = stallCauseOf(connection, sides);
       connection.setStall(cause);
@@ -147,7 +147,7 @@ export class SilenceMirror {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    this.#table.close();
+    this.#socketTable.close();
   }
 
   #schedule(delayMs: number): void {
@@ -178,12 +178,12 @@ export class SilenceMirror {
     this.#schedule(delayMs);
   }
 
-  async #readSocketStates(sides: readonly Side[]): Promise<void> {
+  async #readSocketStates(sides: readonly ConnectionSide[]): Promise<void> {
     // Test for sock_diag support with a list request, because a lookup fails in the same way for a closed
     // socket as for missing support.
-    if (!this.#hasSockDiag) await this.#table.list(tcpSocketsRequest('listening'));
+    if (!this.#hasSockDiag) await this.#socketTable.list(tcpSocketsRequest('listening'));
     this.#hasSockDiag = true;
-    const sockets = await this.#table.lookUp(sides.map(({ lookupRequest }) => lookupRequest));
+    const sockets = await this.#socketTable.lookUp(sides.map(({ lookupRequest }) => lookupRequest));
     for (const [index, side] of sides.entries()) {
       if (side.mode === 'muted') continue;
       side.peer.update(sockets[index]);
@@ -204,14 +204,14 @@ export class SilenceMirror {
 
 function stallCauseOf(
   connection: MonitoredConnection,
-  [client, backend]: readonly Side[],
+  [client, backend]: readonly ConnectionSide[],
 ): StallCause | undefined {
   if (connection.isPartitioned()) return 'fault';
   if (backend?.peer.isUnreachable) return 'backend';
   return client?.peer.isUnreachable ? 'client' : undefined;
 }
 
-function modeOf({ peer }: Side, cause: StallCause | undefined): Mode {
+function modeOf({ peer }: ConnectionSide, cause: StallCause | undefined): Mode {
   if (cause === undefined) return 'normal';
   return cause !== 'fault' && peer.isUnreachable ? 'waiting' : 'muted';
 }

@@ -66,14 +66,14 @@ export class SocketStream implements TcpStream {
     this.#socket.pause();
   }
 
-  write(bytes: Uint8Array, written: () => void): boolean {
+  write(bytes: Uint8Array, onWritten: () => void): boolean {
     const socket = this.#socket;
     if (socket.destroyed) return true;
     socket.write(bytes);
     if (socket.writableLength === 0) return true;
     // The callback of an empty write runs when the previous write is complete.
     socket.write(emptyBytes, (error) => {
-      if (error === undefined || error === null) written();
+      if (error === undefined || error === null) onWritten();
     });
     return false;
   }

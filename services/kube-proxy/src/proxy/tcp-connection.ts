@@ -9,7 +9,7 @@ import type { ProxiedConnection } from '../policy/permits.js';
 import type { Backend } from '../rules/endpoints.js';
 import { DelayLine } from './delay-line.js';
 import type { Link, OpenLink, TrafficDirection } from './link.js';
-import type { MonitoredConnection, SilenceMirror } from './silence-mirror.adapter.js';
+import type { MonitoredConnection, StallPropagator } from './silence-mirror.adapter.js';
 import type { ConnectStream, StreamReader, TcpStream } from './tcp-stream.js';
 
 const connectTimeoutMs = 2_000;
@@ -25,18 +25,18 @@ export interface TcpConnectionOptions {
   readonly timers: Timers;
   readonly connect: ConnectStream;
   readonly openLink?: OpenLink | undefined;
-  readonly mirror?: Pick<SilenceMirror, 'add' | 'delete'> | undefined;
+  readonly mirror?: Pick<StallPropagator, 'add' | 'delete'> | undefined;
   /**
    * Whether to extend the connect timeout, so that the attempt continues until the client or the kernel gives
    * up.
    */
-  readonly waitsForBackend?: (connection: TcpConnection) => boolean;
+  readonly shouldKeepConnecting?: (connection: TcpConnection) => boolean;
   /**
    * Whether the balancer skipped a failing backend that plain round robin would have chosen for this client.
    */
   readonly avoidedFailure?: (client: TcpStream) => boolean;
   /** Called repeatedly while an open connection cannot reach its backend. */
-  readonly stalled?: (backend: Backend) => void;
+  readonly onStalled?: (backend: Backend) => void;
   /**
    * Returns the backend to try next. `refused` lists the backends that did not accept the connection. The
    * client is reset if the result is undefined, or `denied` because of a NetworkPolicy.
@@ -47,7 +47,7 @@ export interface TcpConnectionOptions {
     trace: HopTrace | undefined,
   ) => Backend | 'denied' | undefined;
   /** Called once, when the connection has reached a backend or is given up. */
-  readonly settled: (outcome: CountedOutcome, openedAtMs: number) => void;
+  readonly onOutcome: (outcome: CountedOutcome, openedAtMs: number) => void;
   /** A backend has accepted the connection. Returns a function to call when it sends its first byte. */
   readonly onConnected: (client: TcpStream, backend: Backend) => (() => void) | undefined;
   /**
@@ -96,7 +96,7 @@ export class TcpConnection implements MonitoredConnection {
     const client = this.#client;
     const target = this.#options.chooseBackend(client, this.#refusedBackends, this.trace);
     if (target === undefined || target === 'denied') {
-      this.#options.settled(target ?? 'failed', this.#openedAtMs);
+      this.#options.onOutcome(target ?? 'failed', this.#openedAtMs);
       this.trace?.giveUp();
       client.reset(); // The client notices the rejection immediately, as with a packet filter.
       this.destroy();
@@ -131,8 +131,8 @@ export class TcpConnection implements MonitoredConnection {
       backend: `${target.name} is not responding`,
       client: 'the client is not responding',
     };
-    this.trace?.stalled(cause, reasons[cause]);
-    if (cause !== 'client') this.#options.stalled?.(target);
+    this.trace?.markStalled(cause, reasons[cause]);
+    if (cause !== 'client') this.#options.onStalled?.(target);
   }
 
   #connectAfterPartition(target: Backend, link: Link, untilMs: number): void {
@@ -143,8 +143,8 @@ export class TcpConnection implements MonitoredConnection {
       this.#openedAtMs += Math.round(partitionedMsMax - remainingMs);
       this.#connect(target);
     } else if (remainingMs <= 0) {
-      this.#options.settled('failed', this.#openedAtMs);
-      this.trace?.tried(target, 'partitioned');
+      this.#options.onOutcome('failed', this.#openedAtMs);
+      this.trace?.recordAttempt(target, 'partitioned');
       this.trace?.giveUp();
       this.forwardReset(this.#client);
     } else this.#timeout = link.wait(remainingMs, () => this.#connectAfterPartition(target, link, untilMs));
@@ -154,7 +154,7 @@ export class TcpConnection implements MonitoredConnection {
     const { timers, connect } = this.#options;
     const onConnectResult = (isConnected: boolean, failure: 'refused' | 'timeout' = 'refused') => {
       this.#timeout?.cancel();
-      this.trace?.tried(target, isConnected ? 'connected' : failure);
+      this.trace?.recordAttempt(target, isConnected ? 'connected' : failure);
       if (isConnected) {
         this.#relay(backend, target);
         return;
@@ -164,7 +164,7 @@ export class TcpConnection implements MonitoredConnection {
       this.dial();
     };
     const onTimeout = () => {
-      if (this.#options.waitsForBackend?.(this)) this.#timeout = timers.setTimeout(onTimeout, connectTimeoutMs);
+      if (this.#options.shouldKeepConnecting?.(this)) this.#timeout = timers.setTimeout(onTimeout, connectTimeoutMs);
       else onConnectResult(false, 'timeout');
     };
     this.#timeout = timers.setTimeout(onTimeout, connectTimeoutMs);
@@ -195,13 +195,13 @@ export class TcpConnection implements MonitoredConnection {
       this.#endResponseWait(true);
     };
     const isRetried = this.#refusedBackends.length > 0 || this.#options.avoidedFailure?.(client) === true;
-    const success = isRetried ? 'retried' : 'succeeded';
+    const successOutcome = isRetried ? 'retried' : 'succeeded';
     // Under a reset fault, the connection is reset before it has carried a request and a response.
     const willBeReset = this.#link?.shouldReset('toBackend') || this.#link?.shouldReset('toClient');
-    this.#options.settled(willBeReset ? 'failed' : success, this.#openedAtMs);
+    this.#options.onOutcome(willBeReset ? 'failed' : successOutcome, this.#openedAtMs);
     this.#options.mirror?.add(this, backend);
-    const toClient = new Pipe(this, { way: 'toClient', from: backend, to: client, onFirstBytes: onResponse });
-    const toBackend = new Pipe(this, { way: 'toBackend', from: client, to: backend, onFirstBytes: onRequest });
+    const toClient = new Pipe(this, { direction: 'toClient', from: backend, to: client, onFirstBytes: onResponse });
+    const toBackend = new Pipe(this, { direction: 'toBackend', from: client, to: backend, onFirstBytes: onRequest });
     this.#pipes = [toClient, toBackend];
     this.#afterClientLookup(() => {
       backend.start(toClient);
@@ -214,10 +214,10 @@ export class TcpConnection implements MonitoredConnection {
     this.#onResponse = undefined;
   }
 
-  #afterClientLookup(then: () => void): void {
-    const search = this.trace?.search;
+  #afterClientLookup(callback: () => void): void {
+    const search = this.trace?.clientLookup;
     if (search === undefined) {
-      then();
+      callback();
       return;
     }
     let isWaiting = true;
@@ -228,7 +228,7 @@ export class TcpConnection implements MonitoredConnection {
     const proceed = () => {
       if (!isWaiting) return;
       cancel();
-      then();
+      callback();
     };
     const timer = this.#options.timers.setTimeout(proceed, clientLookupMsMax);
     this.#timeout = { cancel };
@@ -254,7 +254,7 @@ export class TcpConnection implements MonitoredConnection {
 }
 
 interface PipeOptions {
-  readonly way: TrafficDirection;
+  readonly direction: TrafficDirection;
   readonly from: TcpStream;
   readonly to: TcpStream;
   /** Called once, when the first bytes arrive. */
@@ -269,28 +269,28 @@ class Pipe implements StreamReader {
   readonly #connection: TcpConnection;
   readonly #from: TcpStream;
   readonly #to: TcpStream;
-  readonly #way: TrafficDirection;
+  readonly #direction: TrafficDirection;
   #onFirstBytes: (() => void) | undefined;
   /** Once a fault affects this direction, all further data goes through this queue. */
   #activeDelayLine: DelayLine | undefined;
 
-  constructor(connection: TcpConnection, { way, from, to, onFirstBytes }: PipeOptions) {
+  constructor(connection: TcpConnection, { direction, from, to, onFirstBytes }: PipeOptions) {
     this.#connection = connection;
-    this.#way = way;
+    this.#direction = direction;
     this.#from = from;
     this.#to = to;
     this.#onFirstBytes = onFirstBytes;
   }
 
   onData(bytes: Uint8Array): void {
-    this.#connection.trace?.countBytes(this.#way === 'toBackend' ? 'sent' : 'received', bytes.length);
+    this.#connection.trace?.countBytes(this.#direction === 'toBackend' ? 'sent' : 'received', bytes.length);
     if (this.#onFirstBytes !== undefined) {
       this.#onFirstBytes();
       this.#onFirstBytes = undefined;
     }
     const delayLine = this.#getDelayLine();
     if (delayLine !== undefined) delayLine.onData(bytes);
-    else if (!this.#to.write(bytes, this.#written)) this.#from.pause();
+    else if (!this.#to.write(bytes, this.#onWritten)) this.#from.pause();
   }
 
   onEnd(): void {
@@ -312,10 +312,10 @@ class Pipe implements StreamReader {
   #getDelayLine(): DelayLine | undefined {
     if (this.#activeDelayLine !== undefined) return this.#activeDelayLine;
     const link = this.#connection.getLink();
-    if (link === undefined || link.isUnaffected(this.#way)) return undefined;
+    if (link === undefined || link.isUnaffected(this.#direction)) return undefined;
     this.#activeDelayLine = new DelayLine({
       link,
-      way: this.#way,
+      direction: this.#direction,
       from: this.#from,
       to: this.#to,
       onEnd: () => this.#connection.forwardEnd(this.#to),
@@ -324,5 +324,5 @@ class Pipe implements StreamReader {
     return this.#activeDelayLine;
   }
 
-  readonly #written = () => this.#from.resume();
+  readonly #onWritten = () => this.#from.resume();
 }

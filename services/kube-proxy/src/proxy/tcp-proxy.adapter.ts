@@ -18,7 +18,7 @@ import { type ConnectionCounts, registerConnectionMetrics } from './connection-m
 import type { OpenLink } from './link.js';
 import { requireListeningBackend } from './listening.adapter.js';
 import type { Neighbours } from './neighbours.js';
-import type { SilenceMirror } from './silence-mirror.adapter.js';
+import type { StallPropagator } from './silence-mirror.adapter.js';
 import { describeConnection, TcpConnection, type TcpConnectionOptions } from './tcp-connection.js';
 import type { TcpStream } from './tcp-stream.js';
 import { acceptStreams, connectStream } from './tcp-streams.adapter.js';
@@ -31,10 +31,10 @@ const backlog = 4_096;
 
 /** Filters backends by active health checks. Used by the load balancer. */
 export interface BackendHealth {
-  /** Calls `then` once, as soon as `usable` is up to date. That may happen immediately. */
-  whenKnown(then: () => void): void;
+  /** Calls `callback` once, as soon as `withHealthyBackends` is up to date. That may happen immediately. */
+  whenKnown(callback: () => void): void;
   /** Returns the listener without the backends that should get no connection now. */
-  usable(listener: DesiredListener): DesiredListener;
+  withHealthyBackends(listener: DesiredListener): DesiredListener;
 }
 
 export interface TcpProxyOptions {
@@ -60,9 +60,9 @@ export interface TcpProxyOptions {
    * Propagates stalls from one side of a connection to the other. Without it, the proxy acknowledges packets
    * even for a peer that is unreachable.
    */
-  readonly mirror?: SilenceMirror;
+  readonly mirror?: StallPropagator;
   /** Called repeatedly while an open connection cannot reach a current endpoint of this Service port. */
-  readonly stalled?: (port: string, backend: Backend) => void;
+  readonly onStalled?: (port: string, backend: Backend) => void;
   /** Connections of a removed listener are closed after this time. Default: they stay open. */
   readonly drainMs?: number;
 }
@@ -116,7 +116,7 @@ export class TcpProxy {
   }
 
   /** Resolves when binding has been tried once for every address. */
-  async settled(): Promise<void> {
+  async whenBindAttempted(): Promise<void> {
     await Promise.all([...this.#listeners.values()].map((listener) => listener.firstAttempt()));
   }
 
@@ -152,7 +152,7 @@ class ProxyListener {
       openLink: options.openLink,
       mirror: options.mirror,
       awaitsResponse: options.awaitsResponse,
-      waitsForBackend: (connection) =>
+      shouldKeepConnecting: (connection) =>
         options.world.isStrict === true && !options.mirror?.hasClientClosed(connection),
       avoidedFailure: (client) =>
         this.#balancer.avoidsFailure(
@@ -160,14 +160,14 @@ class ProxyListener {
           client.remoteAddress().address,
           options.world.clock.monotonicMs(),
         ),
-      stalled: (backend) => {
+      onStalled: (backend) => {
         const { service, backends, isHostPort } = this.#spec;
         const isCurrent = this.isListening && backends.some(({ host }) => host === backend.host);
-        if (isCurrent && isHostPort !== true) options.stalled?.(service, backend);
+        if (isCurrent && isHostPort !== true) options.onStalled?.(service, backend);
       },
       chooseBackend: (client, refusedBackends, trace) => this.#chooseBackend(client, refusedBackends, trace),
       onConnected: (client, backend) => this.#onConnected(client.remoteAddress().address, backend),
-      settled: (outcome, openedAtMs) => {
+      onOutcome: (outcome, openedAtMs) => {
         if (this.#spec.isHostPort !== true) options.counter?.add(this.#spec.service, outcome, openedAtMs);
       },
       onClosed: (connection) => {
@@ -256,7 +256,7 @@ class ProxyListener {
     }));
     if (this.#connections.size >= connectionsMax) {
       trace?.giveUp(`this address already has ${connectionsMax} connections`);
-      this.#connectionOptions.settled('failed', openedAtMs);
+      this.#connectionOptions.onOutcome('failed', openedAtMs);
       client.reset();
       return;
     }
@@ -275,11 +275,11 @@ class ProxyListener {
     if (lastRefused !== undefined) this.#balancer.markFailed(lastRefused, nowMs);
     if (refusedBackends.length >= attemptsMax) return undefined;
     const choice = { client: client.remoteAddress().address, nowMs, refusedBackends };
-    const usable = this.#options.health?.usable(this.#spec) ?? this.#spec;
+    const healthySpec = this.#options.health?.withHealthyBackends(this.#spec) ?? this.#spec;
     if (trace !== undefined && lastRefused === undefined)
       for (const preferredBackend of new Set(this.#spec.preferred?.backends))
-        if (!usable.preferred?.backends.includes(preferredBackend)) trace.tried(preferredBackend, 'unhealthy');
-    const backend = this.#balancer.choose(usable, choice);
+        if (!healthySpec.preferred?.backends.includes(preferredBackend)) trace.recordAttempt(preferredBackend, 'unhealthy');
+    const backend = this.#balancer.choose(healthySpec, choice);
     return backend === undefined || this.#isPermitted(client, backend, trace) ? backend : 'denied';
   }
 
@@ -291,7 +291,7 @@ class ProxyListener {
 
   #isPermitted(client: TcpStream, backend: Backend, trace: HopTrace | undefined): boolean {
     const isPermitted = this.#options.permits?.(() => describeConnection(client, backend), trace) ?? true;
-    if (!isPermitted) trace?.tried(backend, 'denied');
+    if (!isPermitted) trace?.recordAttempt(backend, 'denied');
     return isPermitted;
   }
 }

@@ -18,10 +18,10 @@ export interface TcpStream {
   resume(): void;
   /**
    * Returns true if the kernel accepted all bytes immediately. Otherwise the caller must not write again
-   * until `written` is called. An error is reported to the reader only after it has read the bytes that were
+   * until `onWritten` is called. An error is reported to the reader only after it has read the bytes that were
    * already received.
    */
-  write(bytes: Uint8Array, written: () => void): boolean;
+  write(bytes: Uint8Array, onWritten: () => void): boolean;
   /** Half-closes the connection. The peer can still send. */
   end(): void;
   close(): void;

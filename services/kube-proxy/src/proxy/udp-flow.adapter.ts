@@ -102,7 +102,7 @@ export class UdpFlow {
   }
 
   close(): void {
-    this.#options.report?.unanswered();
+    this.#options.report?.onNoResponse();
     this.#socket?.close();
     this.#socket = undefined;
     this.#isConnected = false;
@@ -148,10 +148,10 @@ export class UdpFlow {
   }
 
   /** Calls `send` when the faults between the client and the backend allow it. */
-  #sendThroughLink(way: TrafficDirection, data: Uint8Array, send: () => void): void {
+  #sendThroughLink(direction: TrafficDirection, data: Uint8Array, send: () => void): void {
     if (this.#backend !== undefined) this.#link ??= this.#options.openLink?.(this.client, this.#backend);
     if (this.#link === undefined) send();
-    else if (!this.#link.forwardDatagram(way, data.byteLength, send)) this.#options.report?.onPartitioned();
+    else if (!this.#link.forwardDatagram(direction, data.byteLength, send)) this.#options.report?.onPartitioned();
   }
 
   #transmit(data: Uint8Array): void {
@@ -176,7 +176,7 @@ export class UdpFlow {
     this.#socket = undefined;
     if (this.#backend !== undefined) {
       this.#refusedBackends.push(this.#backend);
-      this.#options.report?.trace?.tried(this.#backend, result);
+      this.#options.report?.trace?.recordAttempt(this.#backend, result);
     }
     const nowMs = this.#options.clock.monotonicMs();
     this.#pendingDatagrams = this.#pendingDatagrams.filter(({ atMs }) => nowMs - atMs <= resendWindowMs);

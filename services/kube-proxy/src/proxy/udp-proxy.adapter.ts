@@ -80,7 +80,7 @@ export class UdpProxy {
   }
 
   /** Resolves when binding has been tried once for every address. */
-  async settled(): Promise<void> {
+  async whenBindAttempted(): Promise<void> {
     await Promise.all([...this.#listeners.values()].map(({ binding }) => binding.firstAttempt));
   }
 
@@ -140,7 +140,7 @@ class UdpListener {
     const { host, port } = this.#spec;
     const socket = host.includes(':') ? createSocket({ type: 'udp6', ipv6Only: true }) : createSocket('udp4');
     return new Promise((resolve, reject) => {
-      const server = this.#serve(socket);
+      const server = this.#createServer(socket);
       socket.on('error', (error) => {
         if (this.#server !== server) server.close();
         reject(error);
@@ -153,7 +153,7 @@ class UdpListener {
     });
   }
 
-  #serve(socket: Socket): UdpServer {
+  #createServer(socket: Socket): UdpServer {
     const { world, spans, flowsMax, openLink } = this.#options;
     const service = { address: this.#spec.host, port: this.#spec.port };
     return new UdpServer(socket, {
@@ -162,7 +162,7 @@ class UdpListener {
       chooseBackend: (client, refusedBackends, report) => this.#chooseBackend(client, refusedBackends, report),
       createReport: (client) => this.#startReport(client),
       openLink: (client, backend) => openLink?.(() => ({ client, service, backend, protocol: 'UDP' })),
-      started: () => {
+      onFlowStarted: () => {
         const onFirstResponse = spans?.traceConnection(this.#spec.service);
         return (backend) => onFirstResponse?.(backend.name);
       },
@@ -196,7 +196,7 @@ class UdpListener {
     const { host, port } = this.#spec;
     const service = { address: host, port };
     if (permits?.(() => ({ client, service, backend, protocol: 'UDP' }), report?.trace) === false) {
-      report?.trace?.tried(backend, 'denied');
+      report?.trace?.recordAttempt(backend, 'denied');
       report?.settle('denied');
       return undefined;
     }

@@ -9,7 +9,7 @@ import { type Client, UdpFlow, type UdpFlowOptions } from './udp-flow.adapter.js
  * closed.
  */
 const flowsMaxDefault = 2_048;
-const sweepMs = 5_000;
+const sweepIntervalMs = 5_000;
 
 export interface UdpServerOptions {
   readonly world: World;
@@ -22,7 +22,7 @@ export interface UdpServerOptions {
   readonly createReport?: (client: Client) => FlowReport;
   readonly openLink?: UdpFlowOptions['openLink'];
   /** Called when a flow starts. Returns a callback for the flow's first response. */
-  readonly started?: () => (backend: Backend) => void;
+  readonly onFlowStarted?: () => (backend: Backend) => void;
 }
 
 /**
@@ -35,7 +35,7 @@ export class UdpServer {
   readonly #options: UdpServerOptions;
   /** By the client's address and port. Ordered by the client's latest datagram, oldest first. */
   readonly #flows = new Map<string, UdpFlow>();
-  #sweep: Timer | undefined;
+  #sweepTimer: Timer | undefined;
   #isClosed = false;
 
   /** Takes ownership of the socket, which need not be bound yet. */
@@ -78,11 +78,11 @@ export class UdpServer {
   }
 
   #openFlow(client: Client): UdpFlow {
-    const { world, chooseBackend, started, flowsMax = flowsMaxDefault } = this.#options;
+    const { world, chooseBackend, onFlowStarted, flowsMax = flowsMaxDefault } = this.#options;
     const [oldest] = this.#flows.values();
     if (this.#flows.size >= flowsMax && oldest !== undefined) this.#closeFlow(oldest);
-    this.#sweep ??= world.timers.setInterval(() => this.#closeIdleFlows(), sweepMs);
-    const onFirstResponse = started?.();
+    this.#sweepTimer ??= world.timers.setInterval(() => this.#closeIdleFlows(), sweepIntervalMs);
+    const onFirstResponse = onFlowStarted?.();
     const report = this.#options.createReport?.(client);
     return new UdpFlow({
       report,
@@ -110,8 +110,8 @@ export class UdpServer {
     flow.close();
     if (this.#flows.get(key) === flow) this.#flows.delete(key);
     if (this.#flows.size > 0) return;
-    this.#sweep?.cancel();
-    this.#sweep = undefined;
+    this.#sweepTimer?.cancel();
+    this.#sweepTimer = undefined;
   }
 
   #closeIdleFlows(): void {

@@ -9,12 +9,12 @@ const firstUnprivilegedPort = 1_024;
  * keeps retrying, so allowing low ports takes effect without a restart.
  */
 export function withFallbackPorts(listeners: readonly DesiredListener[]): DesiredListener[] {
-  const taken = new Set(listeners.map(({ key }) => key));
+  const usedKeys = new Set(listeners.map(({ key }) => key));
   const fallbacks = listeners
     .filter(({ port, isHostPort }) => port < firstUnprivilegedPort && isHostPort !== true)
     .map((listener) => {
       const port = listener.port + fallbackPortOffset;
       return { ...listener, port, key: listener.key.replace(/\d+$/, String(port)) };
     });
-  return [...listeners, ...fallbacks.filter(({ key }) => !taken.has(key))];
+  return [...listeners, ...fallbacks.filter(({ key }) => !usedKeys.has(key))];
 }

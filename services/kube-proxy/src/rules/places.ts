@@ -28,10 +28,10 @@ export function hasHints({ endpoints }: EndpointSlice): boolean {
 }
 
 /** Returns a predicate for the externalIPs that a node serves. It excludes the addresses of other nodes. */
-export function servesExternalIp(nodes: readonly Node[], nodeName: string): (address: string) => boolean {
+export function externalIpFilter(nodes: readonly Node[], nodeName: string): (address: string) => boolean {
   const otherNodes = nodes.filter(({ metadata }) => metadata.name !== nodeName);
-  const taken = new Set(
+  const otherNodeAddresses = new Set(
     otherNodes.flatMap(({ status }) => (status?.addresses ?? []).map(({ address }) => address)),
   );
-  return (address) => !taken.has(address);
+  return (address) => !otherNodeAddresses.has(address);
 }

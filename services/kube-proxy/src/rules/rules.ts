@@ -5,7 +5,7 @@ import {
   parseCidr,
   type Service,
   type ServicePort,
-  standardCidr,
+  canonicalCidr,
   standardIp,
 } from '@kubelab/api';
 import {
@@ -107,10 +107,10 @@ export function desiredListeners(input: RulesInput): DesiredListener[] {
   });
   // Two Services have the same address only if allocation has gone wrong. The Service whose name sorts first
   // gets the address.
-  const unique = new Map<string, DesiredListener>();
+  const listenersByKey = new Map<string, DesiredListener>();
   for (const listener of listeners.sort((a, b) => (a.service < b.service ? -1 : 1)))
-    if (!unique.has(listener.key)) unique.set(listener.key, listener);
-  return [...unique.values()];
+    if (!listenersByKey.has(listener.key)) listenersByKey.set(listener.key, listener);
+  return [...listenersByKey.values()];
 }
 
 export function slicesByService(slices: readonly EndpointSlice[]): Map<string, EndpointSlice[]> {
@@ -246,7 +246,7 @@ function backendsAt(
   if (kind === 'cluster') return { backends: isLocalOnly && !isShared ? local : cluster, bySource };
   const ranges = kind === 'balancer' ? (spec.loadBalancerSourceRanges ?? []) : [];
   const sourceRanges =
-    ranges.length === 0 ? undefined : ranges.flatMap((text) => parseCidr(standardCidr(text.trim())) ?? []);
+    ranges.length === 0 ? undefined : ranges.flatMap((text) => parseCidr(canonicalCidr(text.trim())) ?? []);
   if (kind === 'node' && spec.externalTrafficPolicy !== 'Local' && input.balancerSources !== undefined) {
     const localEndpoints = cluster.filter(({ nodeName }) => nodeName === input.nodeName);
     return {

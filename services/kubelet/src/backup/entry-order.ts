@@ -18,7 +18,7 @@ export class EntryOrder {
    * Validates the next entry, or throws TarError. Returns the folders whose contents ended before this entry,
    * innermost first.
    */
-  take(entry: TarEntry): TarEntry[] {
+  accept(entry: TarEntry): TarEntry[] {
     const { path, type, target } = entry;
     const isRoot = this.#openFolders.length === 0 && path === this.#volume && type === 'directory';
     const parentIndex = this.#openFolders.findLastIndex((folder) => folder.path === posix.dirname(path));

@@ -22,7 +22,7 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
     return {
       root,
       folder: pathWithPrefix(''),
-      staged: pathWithPrefix('.staged-'),
+      stagingFolder: pathWithPrefix('.staged-'),
       replacedFolder: pathWithPrefix('.replaced-'),
     };
   };
@@ -36,15 +36,15 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
         yield { isGap: true, text: `its data is in ${recordedPath}, outside the cluster's directories` };
     },
     stage: async (volume, entries) => {
-      const { root, staged } = pathsOf(volume);
+      const { root, stagingFolder } = pathsOf(volume);
       await mkdir(root, { recursive: true, mode: 0o700 });
-      await removeFolder(staged);
-      return unpackFolder(entries, { folder: staged, volume }).catch(async (error: unknown) => {
-        await removeFolder(staged);
+      await removeFolder(stagingFolder);
+      return unpackFolder(entries, { folder: stagingFolder, volume }).catch(async (error: unknown) => {
+        await removeFolder(stagingFolder);
         throw error;
       });
     },
-    unstage: (volume) => removeFolder(pathsOf(volume).staged),
+    unstage: (volume) => removeFolder(pathsOf(volume).stagingFolder),
     provide: async (volume) => {
       const { root, folder } = pathsOf(volume);
       await mkdir(root, { recursive: true, mode: 0o700 });
@@ -52,14 +52,14 @@ export function volumeFolders(roots: VolumeRoots): VolumeFolders {
       if ((await mkdir(folder, { recursive: true })) !== undefined) await chmod(folder, 0o777);
     },
     install: async (volume) => {
-      const { folder, staged, replacedFolder } = pathsOf(volume);
+      const { folder, stagingFolder, replacedFolder } = pathsOf(volume);
       // Fail before the volume is touched if nothing is staged.
-      await lstat(staged);
+      await lstat(stagingFolder);
       await removeFolder(replacedFolder);
       await rename(folder, replacedFolder).catch((error: unknown) => {
         if (codeOf(error) !== 'ENOENT') throw error;
       });
-      await rename(staged, folder);
+      await rename(stagingFolder, folder);
       await removeFolder(replacedFolder);
     },
   };

@@ -6,10 +6,10 @@ import { type Header, padding, sparseHeader, tarHeader } from './tar-header.js';
 
 const chunkBytes = 256 * 1024;
 /** A file up to this size is held in memory, so that it can be read again if it changes. */
-const smallBytesMax = 4 * chunkBytes;
+const smallFileBytesMax = 4 * chunkBytes;
 const readAttemptsMax = 5;
 /** Sparse files are scanned in blocks of this size. A block of zeros is omitted from the archive. */
-const zeros = Buffer.alloc(32 * 1024);
+const zeroBlock = Buffer.alloc(32 * 1024);
 /** Keeps the map of a sparse file below the 1 MiB that readTar() accepts. Later holes are stored as zeros. */
 const extentsMax = 20_000;
 
@@ -35,7 +35,7 @@ export async function* packFile(
   initialStats: Stats,
 ): AsyncGenerator<Buffer | BackupWarning> {
   let stats = initialStats;
-  for (let attempt = 0; attempt < readAttemptsMax && stats.size <= smallBytesMax; attempt += 1) {
+  for (let attempt = 0; attempt < readAttemptsMax && stats.size <= smallFileBytesMax; attempt += 1) {
     const statsBefore = stats;
     const data = Buffer.alloc(statsBefore.size);
     const sizeBytes = await readFully(handle, data, 0);
@@ -61,7 +61,7 @@ async function* streamFile(
   stats: Stats,
 ): AsyncGenerator<Buffer | BackupWarning> {
   const header = { type: 'file', sizeBytes: stats.size, ...headerOf(path, stats) } as const;
-  const hasHoles = stats.size - stats.blocks * 512 >= smallBytesMax;
+  const hasHoles = stats.size - stats.blocks * 512 >= smallFileBytesMax;
   const extents = hasHoles ? await findDataExtents(handle, stats.size) : [{ at: 0, bytes: stats.size }];
   const storedBytes = extents.reduce((sum, { bytes }) => sum + bytes, 0);
   yield storedBytes < stats.size ? sparseHeader(header, extents) : tarHeader(header);
@@ -85,12 +85,12 @@ async function* streamFile(
 /** Reads the whole file to find the parts that are not zeros, because Node.js cannot seek to a hole. */
 async function findDataExtents(handle: FileHandle, sizeBytes: number): Promise<Extent[]> {
   const extents: { readonly at: number; bytes: number }[] = [];
-  const buffer = Buffer.alloc(smallBytesMax);
+  const buffer = Buffer.alloc(smallFileBytesMax);
   for (let start = 0; start < sizeBytes; start += buffer.length) {
     const chunk = buffer.subarray(0, await readFully(handle, buffer.subarray(0, sizeBytes - start), start));
-    for (let offset = 0; offset < chunk.length; offset += zeros.length) {
-      const part = chunk.subarray(offset, offset + zeros.length);
-      if (part.equals(zeros)) continue;
+    for (let offset = 0; offset < chunk.length; offset += zeroBlock.length) {
+      const part = chunk.subarray(offset, offset + zeroBlock.length);
+      if (part.equals(zeroBlock)) continue;
       const [at, lastExtent] = [start + offset, extents.at(-1)];
       if (lastExtent !== undefined && (lastExtent.at + lastExtent.bytes === at || extents.length >= extentsMax))
         lastExtent.bytes = at + part.length - lastExtent.at;

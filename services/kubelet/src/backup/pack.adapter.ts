@@ -21,7 +21,7 @@ const openFlags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLO
 const entryChangedCodes = ['ENOENT', 'ELOOP', 'EINVAL', 'ENXIO'];
 
 interface WalkState {
-  readonly startedMs: number;
+  readonly startedAtMs: number;
   /** Maps each file with several hard links to the first path under which it was packed. */
   readonly pathByInode: Map<string, string>;
 }
@@ -38,7 +38,7 @@ type ArchiveChunks = AsyncGenerator<Buffer | BackupWarning>;
 /** Yields a folder as the entries of a tar archive below `name`. Sockets, pipes and devices are left out. */
 export function packFolder(folder: string, name: string): ArchiveChunks {
   // Rounds up, because the times of files have fractions of a millisecond.
-  return packEntry(Buffer.from(folder), name, { startedMs: Date.now() + 1, pathByInode: new Map() });
+  return packEntry(Buffer.from(folder), name, { startedAtMs: Date.now() + 1, pathByInode: new Map() });
 }
 
 const ignoreIfChanged = (path: string) => (error: unknown) => {
@@ -91,7 +91,7 @@ async function* packDirectory({ source, path, handle, stats }: OpenedFile, walk:
   const { mtimeMs } = await handle.stat();
   // A change before the folder was opened counts too: a file may have moved to a folder that was already
   // packed.
-  if (mtimeMs !== stats.mtimeMs || (mtimeMs >= walk.startedMs && mtimeMs <= Date.now() + 1))
+  if (mtimeMs !== stats.mtimeMs || (mtimeMs >= walk.startedAtMs && mtimeMs <= Date.now() + 1))
     yield dataGapWarning(path, 'gained or lost files while the volume was being read');
 }
 

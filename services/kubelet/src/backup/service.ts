@@ -30,7 +30,7 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
   // next restore begins.
   const serialize = createSerialQueue();
   const withVolumeLocked: typeof withVolume = (head, work) => serialize(() => withVolume(head, work));
-  const unary =
+  const createStepHandler =
     (step: 'unstage' | 'install' | 'provide') =>
     async ({ head }: Message): Promise<Message> => {
       await withVolumeLocked(head, (folders, volume) => folders[step](volume));
@@ -42,15 +42,15 @@ export function volumeBackupService(roots: VolumeRoots): WireService {
       throw new WireError('permissionDenied', `${method} is for ${adminGroup}; this is ${commonName}`);
     },
     unary: {
-      [volumeMethods.unstage]: unary('unstage'),
-      [volumeMethods.install]: unary('install'),
-      [volumeMethods.provide]: unary('provide'),
+      [volumeMethods.unstage]: createStepHandler('unstage'),
+      [volumeMethods.install]: createStepHandler('install'),
+      [volumeMethods.provide]: createStepHandler('provide'),
     },
     stream: {
       [volumeMethods.read]: (stream, { head }) =>
         withVolume(head, async (folders, volume) => {
           for await (const part of folders.read(volume, stringField(head, 'recordedPath'))) {
-            await stream.writable();
+            await stream.waitUntilWritable();
             const message =
               part instanceof Uint8Array ? { head: null, payload: part } : { head: part, payload: noBytes };
             if (!stream.send(message)) return;

@@ -61,7 +61,7 @@ export function sparseHeader(
     `path=${header.path}`,
   ];
   const data = Buffer.from(records.map(paxRecord).join(''), 'latin1');
-  const sizeBytes = extents.reduce((sum, { bytes }) => sum + bytes, 0);
+  const sizeBytes = extents.reduce((checksum, { bytes }) => checksum + bytes, 0);
   return Buffer.concat([
     encodeHeaderBlock({ ...header, path: '././@PaxHeader', type: 'pax', sizeBytes: data.length }, formatMagics.pax),
     data,
@@ -91,8 +91,8 @@ function encodeHeaderBlock(
   block.write(`${' '.repeat(8)}${typeFlags[type]}`, 148, 'latin1');
   block.write(target, 157, nameBytes, 'latin1');
   block.write(magic, 257, 'latin1');
-  const sum = block.reduce((total, byte) => total + byte, 0);
-  block.write(`${sum.toString(8).padStart(6, '0')}\0`, 148, 'latin1');
+  const checksum = block.reduce((total, byte) => total + byte, 0);
+  block.write(`${checksum.toString(8).padStart(6, '0')}\0`, 148, 'latin1');
   return block;
 }
 

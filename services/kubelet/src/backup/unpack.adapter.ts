@@ -55,7 +55,7 @@ class Unpacker {
   async beginEntry(entry: TarEntry): Promise<void> {
     await this.#finishFile();
     // Set a folder's mode after its entries are written, because the mode may forbid writing.
-    for (const folder of this.#entryOrder.take(entry)) await this.#setAttributes(folder);
+    for (const folder of this.#entryOrder.accept(entry)) await this.#setAttributes(folder);
     await this.#create(entry).catch(async (error: unknown) => {
       if (codeOf(error) !== 'EEXIST' || entry.path === this.#volume) throw error;
       // A file that a pod replaces while its folder is read can be listed twice.

@@ -29,7 +29,7 @@ export async function ensureGuard(world: World, dataDirectory: string, targetPat
   const guard = await locateGuard(targetPath);
   if (guard === undefined || (await writeToPipe(guard.pipe, ''))) return;
   await new Promise<void>((resolve, reject) => {
-    const started = world.processes.spawn({
+    const spawnResult = world.processes.spawn({
       command: '/bin/sh',
       args: [guardScript, guard.pipe, process.execPath, killPodScript, dataDirectory, guard.uid],
       env: { PATH: '/usr/local/bin:/usr/bin:/bin' },
@@ -43,7 +43,7 @@ export async function ensureGuard(world: World, dataDirectory: string, targetPat
     });
     const onExit = () =>
       reject(new Error(`the guard of the disk did not start; see ${dirname(targetPath)}/guard.err`));
-    started.then(({ exited }) => exited).then(onExit, reject);
+    spawnResult.then(({ exited }) => exited).then(onExit, reject);
   });
 }
 

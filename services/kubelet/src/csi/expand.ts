@@ -6,7 +6,7 @@ import { ConfigError } from '../pod/sources/env.js';
 import type { CsiRequest } from '../pod/volumes/csi-contract.js';
 import { claimKind } from '../pod/volumes/volumes.js';
 import type { Driver } from './drivers.js';
-import { capabilityOf, secretsOf } from './requests.js';
+import { capabilityOf, fetchSecretData } from './requests.js';
 
 interface ExpandDependencies {
   readonly client: Client;
@@ -37,7 +37,7 @@ export async function expandIfNeeded(
       volumeId: csi?.volumeHandle,
       capacityRange: { requiredBytes: Math.ceil(quantityValue(storage)) },
       volumeCapability: capabilityOf(request, driver),
-      secrets: await secretsOf(client, csi?.nodeExpandSecretRef),
+      secrets: await fetchSecretData(client, csi?.nodeExpandSecretRef),
     });
   } catch (error) {
     if (!(error instanceof GrpcError || error instanceof ConfigError)) throw error;

@@ -14,7 +14,7 @@ const pollIntervalMs = 5_000;
 export class LazyVolumes implements CsiVolumes {
   readonly #options: CsiOptions;
   #volumeManager: Promise<RunningVolumeManager> | undefined;
-  #watch: Timer | undefined;
+  #registryWatch: Timer | undefined;
 
   constructor(options: CsiOptions) {
     this.#options = options;
@@ -30,7 +30,7 @@ export class LazyVolumes implements CsiVolumes {
   }
 
   async stop(): Promise<void> {
-    this.#watch?.cancel();
+    this.#registryWatch?.cancel();
     await (await this.#volumeManager)?.close();
   }
 
@@ -61,7 +61,7 @@ export class LazyVolumes implements CsiVolumes {
     const { registry } = csiPaths(dataDirectory);
     const watchAgain = () => void this.#watchRegistry();
     const cancel = watchOnce(registry, watchAgain);
-    this.#watch = cancel === undefined ? world.timers.setTimeout(watchAgain, pollIntervalMs) : { cancel };
+    this.#registryWatch = cancel === undefined ? world.timers.setTimeout(watchAgain, pollIntervalMs) : { cancel };
     try {
       if (this.#volumeManager !== undefined || (await world.disk.list(registry)).length > 0)
         (await this.#load()).rescan();

@@ -1,4 +1,4 @@
-import { type CSINode, deepEqual, type Node, nodeKind, sameStored } from '@kubelab/api';
+import { type CSINode, deepEqual, type Node, nodeKind, equalWhenStored } from '@kubelab/api';
 import { controllerAttachesAnnotation, csiNodeKind } from '@kubelab/api/csi-volumes';
 import { type Client, isNotFound } from '@kubelab/client';
 import { type Driver, RegistrationError } from './drivers.js';
@@ -50,7 +50,7 @@ export async function publishDrivers(
     // CSINode driver entries are immutable, so an entry that has changed is removed and then added again.
     const existingDrivers = (await csiNodes.get(undefined, name)).spec.drivers ?? [];
     const unchangedDrivers = existingDrivers.filter((entry) =>
-      spec.drivers.some((driver) => sameStored('io.k8s.api.storage.v1.CSINodeDriver', entry, driver)),
+      spec.drivers.some((driver) => equalWhenStored('io.k8s.api.storage.v1.CSINodeDriver', entry, driver)),
     );
     if (unchangedDrivers.length < existingDrivers.length)
       await csiNodes.patch({ name }, 'merge', { spec: { drivers: unchangedDrivers } });

@@ -28,12 +28,12 @@ export interface RunningVolumeManager {
 export async function openVolumes(options: CsiOptions): Promise<RunningVolumeManager> {
   const { world, dataDirectory, diskDirectory, nodeName } = options;
   const { registry } = csiPaths(dataDirectory);
-  const socket = `${registry}/disk.sock`;
+  const socketPath = `${registry}/disk.sock`;
   let server: ReturnType<typeof serveGrpc> | undefined;
   const startDriver = async (name: string) => {
     if (name !== diskDriver || diskDirectory === undefined) return false;
     const plugin = createDiskPlugin({ world, dataDirectory, diskDirectory, nodeName });
-    server ??= serveGrpc(socket, createDispatcher(nodeCalls, plugin)).catch((error: unknown) => {
+    server ??= serveGrpc(socketPath, createDispatcher(nodeCalls, plugin)).catch((error: unknown) => {
       server = undefined;
       throw error;
     });
@@ -41,7 +41,7 @@ export async function openVolumes(options: CsiOptions): Promise<RunningVolumeMan
     return true;
   };
   // Remove the socket that a killed kubelet may have left behind.
-  await world.disk.remove(socket);
+  await world.disk.remove(socketPath);
   const volumes = new VolumeManager({ ...options, sockets: pluginSockets(registry), startDriver });
   await volumes.start();
   return {

@@ -45,7 +45,7 @@ export class MountRecords {
     return [...this.#recordsByFolder.values()];
   }
 
-  targetOf(mount: MountId): string {
+  targetPathOf(mount: MountId): string {
     return `${this.#folderOf(mount)}/mount`;
   }
 
@@ -58,7 +58,7 @@ export class MountRecords {
   }
 
   async remove(record: MountRecord): Promise<void> {
-    await removeUnmounted(this.#world, this.targetOf(record));
+    await removeUnmounted(this.#world, this.targetPathOf(record));
     this.#recordsByFolder.delete(this.#folderOf(record));
     const podDirectory = `${this.#directory}/${record.podUid}`;
     if ((await this.#world.disk.list(podDirectory)).length === 0) await this.#world.disk.remove(podDirectory);

@@ -14,7 +14,7 @@ const keyPrefix = 'csi.storage.k8s.io';
 /** The parts that a persistent volume and an inline volume have in common. */
 export interface CsiSource extends CsiVolumeId {
   /** The volume's name in Events. */
-  readonly title: string;
+  readonly displayName: string;
   readonly mode: 'Persistent' | 'Ephemeral';
   readonly fsType: string;
   readonly isReadOnly: boolean;
@@ -30,7 +30,7 @@ export function sourceOf({ pod, volume, binding }: CsiRequest): CsiSource {
   return {
     driver,
     volumeHandle: persistentSource?.volumeHandle ?? `csi-${sha256(`${uid}${volume.name}`)}`,
-    title: binding?.volume.metadata.name ?? volume.name,
+    displayName: binding?.volume.metadata.name ?? volume.name,
     mode: binding === undefined ? 'Ephemeral' : 'Persistent',
     fsType,
     isReadOnly: (volume.persistentVolumeClaim ?? volume.csi)?.readOnly === true,
@@ -59,10 +59,10 @@ export function capabilityOf(request: CsiRequest, { capabilities }: Driver): Vol
 export function needsFsGroup(
   request: CsiRequest,
   driver: Driver,
-  settings: CSIDriverSpec | undefined,
+  driverSpec: CSIDriverSpec | undefined,
 ): boolean {
   const { isReadOnly, fsType } = sourceOf(request);
-  const policy = settings?.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
+  const policy = driverSpec?.fsGroupPolicy ?? 'ReadWriteOnceWithFSType';
   if (isReadOnly || policy === 'None' || driver.capabilities.includes(nodeCapability.volumeMountGroup))
     return false;
   const modes = request.binding?.volume.spec?.accessModes ?? ['ReadWriteOnce'];
@@ -73,7 +73,7 @@ export function needsFsGroup(
 export async function buildPublishParameters(
   client: Client,
   request: CsiRequest,
-  settings: CSIDriverSpec | undefined,
+  driverSpec: CSIDriverSpec | undefined,
 ) {
   const { attributes, mode, publishSecret } = sourceOf(request);
   const { metadata, spec } = request.pod;
@@ -84,25 +84,25 @@ export async function buildPublishParameters(
     [`${keyPrefix}/serviceAccount.name`]: spec?.serviceAccountName ?? '',
     [`${keyPrefix}/ephemeral`]: String(mode === 'Ephemeral'),
   };
-  const tokens = await tokensOf(request, settings);
-  const tokensInSecrets = settings?.serviceAccountTokenInSecrets === true;
+  const tokens = await requestTokens(request, driverSpec);
+  const tokensInSecrets = driverSpec?.serviceAccountTokenInSecrets === true;
   return {
     volumeContext: {
       ...attributes,
-      ...(settings?.podInfoOnMount ? podInfo : {}),
+      ...(driverSpec?.podInfoOnMount ? podInfo : {}),
       ...(tokensInSecrets ? {} : tokens),
     },
-    secrets: { ...(await secretsOf(client, publishSecret)), ...(tokensInSecrets ? tokens : {}) },
+    secrets: { ...(await fetchSecretData(client, publishSecret)), ...(tokensInSecrets ? tokens : {}) },
   };
 }
 
-async function tokensOf(
+async function requestTokens(
   request: CsiRequest,
-  settings: CSIDriverSpec | undefined,
+  driverSpec: CSIDriverSpec | undefined,
 ): Promise<Record<string, string>> {
   const tokens = new Map<string, object>();
-  for (const tokenRequest of settings?.tokenRequests ?? []) {
-    const token = await request.token(tokenRequest);
+  for (const tokenRequest of driverSpec?.tokenRequests ?? []) {
+    const token = await request.requestToken(tokenRequest);
     const { exp } = JSON.parse(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString());
     tokens.set(tokenRequest.audience, { token, expirationTimestamp: timestamp(exp * 1000) });
   }
@@ -112,7 +112,7 @@ async function tokensOf(
 }
 
 /** Rejects with ConfigError if the Secret does not exist. */
-export async function secretsOf(
+export async function fetchSecretData(
   client: Client,
   reference: SecretReference | undefined,
 ): Promise<Record<string, string>> {

@@ -5,7 +5,7 @@
 export class KeyedMutex {
   readonly #lastOperation = new Map<string, Promise<unknown>>();
 
-  async take<T>(key: string, operation: () => Promise<T>): Promise<T> {
+  async runExclusive<T>(key: string, operation: () => Promise<T>): Promise<T> {
     const result = Promise.allSettled([this.#lastOperation.get(key)]).then(operation);
     this.#lastOperation.set(key, result);
     try {

@@ -30,7 +30,7 @@ import {
   capabilityOf,
   needsFsGroup,
   buildPublishParameters,
-  secretsOf,
+  fetchSecretData,
   sourceOf,
 } from './requests.js';
 import { KeyedMutex } from './turns.js';
@@ -50,14 +50,14 @@ export interface VolumeManagerOptions {
   /** Starts the driver if it is built in. Returns false for other drivers. */
   readonly startDriver: (name: string) => Promise<boolean>;
   /** Queues the pod with this key for reconciliation. */
-  readonly wake: (podKey: string) => void;
+  readonly enqueuePod: (podKey: string) => void;
 }
 
 /** A volume of a pod that is being mounted. */
 interface MountOperation {
   readonly request: CsiRequest;
   readonly source: CsiSource;
-  readonly settings: CSIDriverSpec | undefined;
+  readonly driverSpec: CSIDriverSpec | undefined;
   readonly driver: Driver;
   readonly record: MountRecord;
 }
@@ -97,7 +97,7 @@ export class VolumeManager implements CsiVolumes {
   }
 
   async start(): Promise<void> {
-    const { log, wake } = this.#options;
+    const { log, enqueuePod } = this.#options;
     await this.#records.load();
     this.#nodeInformer.addHandlers({
       changed: (node, oldNode) => {
@@ -105,7 +105,7 @@ export class VolumeManager implements CsiVolumes {
         if (oldNode === undefined) this.rescan();
         if (!deepEqual(node.status?.volumesInUse ?? [], this.#volumesInUse())) this.#queue.add('use');
         if (deepEqual(node.status?.volumesAttached, oldNode?.status?.volumesAttached)) return;
-        for (const key of this.#waitingPods) wake(key);
+        for (const key of this.#waitingPods) enqueuePod(key);
         this.#waitingPods.clear();
       },
     });
@@ -115,7 +115,7 @@ export class VolumeManager implements CsiVolumes {
       key === 'use' ? void (await this.#reportVolumesInUse()) : this.#syncDrivers();
     void runWorkers(this.#queue, reconcile, { workers: 2, log, name: 'volume-manager' });
     // Reconcile the pods of all recorded mounts. They may have been deleted while the kubelet was down.
-    for (const { podKey } of this.#records.list()) wake(podKey);
+    for (const { podKey } of this.#records.list()) enqueuePod(podKey);
   }
 
   stop(): void {
@@ -133,13 +133,13 @@ export class VolumeManager implements CsiVolumes {
   async setUp(request: CsiRequest): Promise<string> {
     if (!this.#csiDriverInformer.synced || !this.#nodeInformer.synced) throw this.#markPending(request);
     const source = sourceOf(request);
-    const settings = this.#csiDriverInformer.get(source.driver)?.spec;
+    const driverSpec = this.#csiDriverInformer.get(source.driver)?.spec;
     const isPersistent = source.mode === 'Persistent';
     const driver = await withEventText(
       isPersistent ? 'MountVolume.MountDevice' : 'MountVolume.SetUp',
-      source.title,
+      source.displayName,
       () => {
-        assertMode(source, settings);
+        assertMode(source, driverSpec);
         return this.#requireDriver(source.driver);
       },
     );
@@ -150,15 +150,15 @@ export class VolumeManager implements CsiVolumes {
       driver: source.driver,
       volumeHandle: source.volumeHandle,
       isStaged: isPersistent && driver.capabilities.includes(nodeCapability.stageUnstageVolume),
-      isAttached: isPersistent && settings?.attachRequired !== false,
+      isAttached: isPersistent && driverSpec?.attachRequired !== false,
     };
-    const volumePath = this.#records.targetOf(record);
-    await this.#mutex.take(uniqueVolumeName(source), async () => {
-      const operation = { request, source, settings, driver, record };
+    const volumePath = this.#records.targetPathOf(record);
+    await this.#mutex.runExclusive(uniqueVolumeName(source), async () => {
+      const operation = { request, source, driverSpec, driver, record };
       const publishContext = this.#publishContexts.get(volumePath);
       if (publishContext === undefined || !(await this.#options.world.disk.exists(volumePath)))
         await this.#mount(operation);
-      else if (settings?.requiresRepublish === true) await this.#publish(operation, publishContext);
+      else if (driverSpec?.requiresRepublish === true) await this.#publish(operation, publishContext);
       await expandIfNeeded(this.#options, request, driver, {
         volumePath,
         stagingTargetPath: this.#stagingPathOf(record),
@@ -170,34 +170,34 @@ export class VolumeManager implements CsiVolumes {
   async tearDown(key: string, retainedUid?: string): Promise<void> {
     for (const record of this.#records.list())
       if (record.podKey === key && record.podUid !== retainedUid)
-        await this.#mutex.take(uniqueVolumeName(record), () => this.#unmount(record));
+        await this.#mutex.runExclusive(uniqueVolumeName(record), () => this.#unmount(record));
   }
 
   async areIntact(uid: string): Promise<boolean | undefined> {
     const records = this.#records.list().filter(({ podUid }) => podUid === uid);
     for (const record of records)
-      if (!(await this.#options.world.disk.exists(this.#records.targetOf(record)))) return false;
+      if (!(await this.#options.world.disk.exists(this.#records.targetPathOf(record)))) return false;
     return records.length > 0 ? true : undefined;
   }
 
   async #mount(operation: MountOperation): Promise<void> {
-    const { request, source, settings, driver, record } = operation;
+    const { request, source, driverSpec, driver, record } = operation;
     const { world, client } = this.#options;
-    const targetPath = this.#records.targetOf(record);
+    const targetPath = this.#records.targetPathOf(record);
     this.#publishContexts.delete(targetPath);
     if (record.isAttached) this.#assertAttached(request, this.#nodeInformer.get(this.#options.nodeName));
     await this.#records.add(record);
     const publishContext = record.isAttached ? await this.#claimAttachment(operation) : {};
     const stagingTargetPath = this.#stagingPathOf(record);
     if (stagingTargetPath !== undefined)
-      await withEventText('MountVolume.MountDevice', source.title, async () => {
+      await withEventText('MountVolume.MountDevice', source.displayName, async () => {
         await world.disk.makeDirectory(stagingTargetPath);
         await driver.client.nodeStageVolume({
           volumeId: source.volumeHandle,
           publishContext,
           stagingTargetPath,
           volumeCapability: capabilityOf(request, driver),
-          secrets: await secretsOf(client, request.binding?.volume.spec?.csi?.nodeStageSecretRef),
+          secrets: await fetchSecretData(client, request.binding?.volume.spec?.csi?.nodeStageSecretRef),
           volumeContext: source.attributes,
         });
       });
@@ -205,7 +205,7 @@ export class VolumeManager implements CsiVolumes {
     const { gid } = effectiveOwner(volumeOwnerOf(request.pod));
     // Apply fsGroup only before the first use: programs such as postgres tighten their files' permissions
     // afterwards.
-    if (gid !== undefined && needsFsGroup(request, driver, settings) && !(await request.isInUse?.(targetPath)))
+    if (gid !== undefined && needsFsGroup(request, driver, driverSpec) && !(await request.isInUse?.(targetPath)))
       await applyFsGroup(targetPath, gid, request.pod.spec?.securityContext?.fsGroupChangePolicy ?? 'Always');
     this.#publishContexts.set(targetPath, publishContext);
   }
@@ -234,23 +234,23 @@ export class VolumeManager implements CsiVolumes {
   }
 
   #publish(operation: MountOperation, publishContext: Readonly<Record<string, string>>): Promise<unknown> {
-    const { request, source, settings, driver, record } = operation;
-    return withEventText('MountVolume.SetUp', source.title, async () =>
+    const { request, source, driverSpec, driver, record } = operation;
+    return withEventText('MountVolume.SetUp', source.displayName, async () =>
       driver.client.nodePublishVolume({
         volumeId: source.volumeHandle,
         publishContext,
         stagingTargetPath: this.#stagingPathOf(record),
-        targetPath: this.#records.targetOf(record),
+        targetPath: this.#records.targetPathOf(record),
         volumeCapability: capabilityOf(request, driver),
         readonly: source.isReadOnly,
-        ...(await buildPublishParameters(this.#options.client, request, settings)),
+        ...(await buildPublishParameters(this.#options.client, request, driverSpec)),
       }),
     );
   }
 
   async #unmount(record: MountRecord): Promise<void> {
     const { volumeHandle: volumeId, name } = record;
-    const targetPath = this.#records.targetOf(record);
+    const targetPath = this.#records.targetPathOf(record);
     this.#publishContexts.delete(targetPath);
     const { client } = await withEventText('UnmountVolume.TearDown', name, () =>
       this.#requireDriver(record.driver),
@@ -259,8 +259,8 @@ export class VolumeManager implements CsiVolumes {
       client.nodeUnpublishVolume({ volumeId, targetPath }),
     );
     const stagingTargetPath = this.#stagingPathOf(record);
-    const users = this.#records.list().filter((other) => this.#stagingPathOf(other) === stagingTargetPath);
-    if (stagingTargetPath !== undefined && users.length === 1) {
+    const sharingMounts = this.#records.list().filter((other) => this.#stagingPathOf(other) === stagingTargetPath);
+    if (stagingTargetPath !== undefined && sharingMounts.length === 1) {
       await withEventText('UnmountDevice', name, () =>
         client.nodeUnstageVolume({ volumeId, stagingTargetPath }),
       );
@@ -281,7 +281,7 @@ export class VolumeManager implements CsiVolumes {
 
   #reportVolumesInUse(): Promise<Node> {
     const { client, nodeName } = this.#options;
-    return this.#mutex.take('use', () => reportVolumesInUse(client, nodeName, this.#volumesInUse()));
+    return this.#mutex.runExclusive('use', () => reportVolumesInUse(client, nodeName, this.#volumesInUse()));
   }
 
   /** Rejects with ConfigError if the driver is not registered. */
@@ -289,7 +289,7 @@ export class VolumeManager implements CsiVolumes {
     if (this.#drivers.find(name) === undefined) {
       const isBuiltIn = await this.#options.startDriver(name);
       // For an external driver, this only waits for a running scan, such as the first one after a restart.
-      await this.#mutex.take('drivers', async () => isBuiltIn && this.#drivers.scan());
+      await this.#mutex.runExclusive('drivers', async () => isBuiltIn && this.#drivers.scan());
     }
     const driver = this.#drivers.find(name);
     if (driver !== undefined) return driver;
@@ -300,7 +300,7 @@ export class VolumeManager implements CsiVolumes {
 
   #syncDrivers(): Promise<{ requeueAfterMs: number } | undefined> {
     const { client, nodeName } = this.#options;
-    return this.#mutex.take('drivers', async () => {
+    return this.#mutex.runExclusive('drivers', async () => {
       const isComplete = await this.#drivers.scan();
       await publishDrivers(client, nodeName, this.#drivers.list());
       const requeueAfterMs = this.#scanRetryMs;

@@ -110,14 +110,14 @@ function sharedNodeMatches(podCidr: string): Match[] {
 
 /** Matches traffic on all interfaces except loopback and kubelab's own, whose names begin with `kl`. */
 function uplinkMatches({ controlPorts }: PartitionNode): Match[] {
-  const uplink = (side: string) => `${side} != "lo" ${side} != "kl*"`;
+  const uplinkMatch = (interfaceField: string) => `${interfaceField} != "lo" ${interfaceField} != "kl*"`;
   const ports = `{ ${controlPorts.join(', ')} }`;
   return [
-    ['out', 'forward', uplink('oifname')],
-    ['out', 'output', `${uplink('oifname')} meta l4proto != tcp`],
-    ['out', 'output', `${uplink('oifname')} tcp sport != ${ports}`],
-    ['in', 'forward', uplink('iifname')],
-    ['in', 'input', `${uplink('iifname')} meta l4proto != tcp`],
-    ['in', 'input', `${uplink('iifname')} tcp dport != ${ports}`],
+    ['out', 'forward', uplinkMatch('oifname')],
+    ['out', 'output', `${uplinkMatch('oifname')} meta l4proto != tcp`],
+    ['out', 'output', `${uplinkMatch('oifname')} tcp sport != ${ports}`],
+    ['in', 'forward', uplinkMatch('iifname')],
+    ['in', 'input', `${uplinkMatch('iifname')} meta l4proto != tcp`],
+    ['in', 'input', `${uplinkMatch('iifname')} tcp dport != ${ports}`],
   ];
 }

@@ -13,11 +13,11 @@ import { namespacesOf } from './namespaces.adapter.js';
  * The maximum number of process table scans per freeze. Scans repeat because processes can fork before they
  * are stopped.
  */
-const searchesMax = 20;
+const scansMax = 20;
 /**
  * A holder identifies why processes are frozen: either a fault id, or this value for `pause --whole-node`.
  */
-const wholeNode = 'whole-node';
+const wholeNodeHolder = 'whole-node';
 
 interface FrozenFile {
   readonly containers: readonly string[];
@@ -42,11 +42,11 @@ export class Freezer {
   }
 
   async pauseNode(): Promise<void> {
-    await this.freeze(wholeNode);
+    await this.freeze(wholeNodeHolder);
   }
 
   resumeNode(): Promise<void> {
-    return this.thaw((holder) => holder === wholeNode);
+    return this.thaw((holder) => holder === wholeNodeHolder);
   }
 
   /**
@@ -60,10 +60,10 @@ export class Freezer {
     const containers = previousRecord?.containers ?? (await this.#listContainerIds(podUids));
     const processes = [...(previousRecord?.processes ?? [])];
     await world.disk.makeDirectory(this.#recordsDirectory);
-    for (let search = 0; search < searchesMax; search += 1) {
+    for (let scan = 0; scan < scansMax; scan += 1) {
       const knownKeys = new Set(processes.map(keyOf));
       const newProcesses = (await this.#findProcesses(containers)).filter((process) => !knownKeys.has(keyOf(process)));
-      if (newProcesses.length === 0 && search > 0) return containers;
+      if (newProcesses.length === 0 && scan > 0) return containers;
       processes.push(...newProcesses);
       await writeRecord(world, path, { containers, processes });
       for (const process of processes) await world.processes.signal(process, 'SIGSTOP');

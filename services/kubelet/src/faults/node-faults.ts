@@ -2,7 +2,7 @@ import type { FaultActivity, FaultableNode, NodeFacts, NodeFault } from '@kubela
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { createSerialQueue } from '@kubelab/world/helpers';
-import { type ProbeClient, socketProbes } from '../probes/client.js';
+import { type ProbeClient, socketProbeClient } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { writeRecord } from '../runtime/process/files.js';
 import { withOverrides } from '../runtime/with-calls.js';
@@ -52,9 +52,9 @@ export class NodeFaults implements FaultableNode {
   }
 
   readonly probeClient: ProbeClient = {
-    http: (target, timeoutMs) => socketProbes.http(this.#withProbeSource(target), timeoutMs),
-    tcp: (target, timeoutMs) => socketProbes.tcp(this.#withProbeSource(target), timeoutMs),
-    grpc: (target, timeoutMs) => socketProbes.grpc(this.#withProbeSource(target), timeoutMs),
+    http: (target, timeoutMs) => socketProbeClient.http(this.#withProbeSource(target), timeoutMs),
+    tcp: (target, timeoutMs) => socketProbeClient.tcp(this.#withProbeSource(target), timeoutMs),
+    grpc: (target, timeoutMs) => socketProbeClient.grpc(this.#withProbeSource(target), timeoutMs),
   };
 
   /**
@@ -87,7 +87,7 @@ export class NodeFaults implements FaultableNode {
     const activityOf = async (fault: NodeFault) => ({
       id: fault.id,
       hits: this.#partitions.hits(fault.id),
-      warnings: await this.#warnings(fault),
+      warnings: await this.#warningsOf(fault),
     });
     return Promise.all((this.#faultFile?.faults ?? []).map(activityOf));
   }
@@ -178,7 +178,7 @@ export class NodeFaults implements FaultableNode {
     await runTool(world, ['ss', '--kill', '--tcp', '--numeric', ...states]);
   }
 
-  async #warnings({ id, fault }: NodeFault): Promise<string[]> {
+  async #warningsOf({ id, fault }: NodeFault): Promise<string[]> {
     if (fault.action === 'powerOff' || fault.pods === undefined) return [];
     const sandboxes = await this.#options.runtime.ListPodSandbox();
     const warnings: string[] = [];
@@ -187,12 +187,12 @@ export class NodeFaults implements FaultableNode {
       if (sandbox === undefined) {
         warnings.push('a selected pod was deleted, and the fault does not affect its replacement');
       } else if (fault.action === 'freeze') {
-        const unfrozen = (await this.#runningContainers([uid])).filter(
+        const unfrozenContainers = (await this.#runningContainers([uid])).filter(
           (container) => this.#frozenContainers.get(id)?.includes(container.id) === false,
         );
         const pod = `${sandbox.namespace}/${sandbox.name}`;
         warnings.push(
-          ...unfrozen.map(({ name }) => `container ${name} of pod ${pod} has restarted and is not frozen`),
+          ...unfrozenContainers.map(({ name }) => `container ${name} of pod ${pod} has restarted and is not frozen`),
         );
       }
     }

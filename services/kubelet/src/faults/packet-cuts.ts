@@ -7,14 +7,14 @@ import { type Partition, type PartitionNode, partitionChains, parseDropCounts } 
 
 const counterRefreshMs = 2_000;
 
-const tableOf = (dataDirectory: string) => `inet ${nodeResourceNames(dataDirectory).bridge}-cut`;
+const tableNameOf = (dataDirectory: string) => `inet ${nodeResourceNames(dataDirectory).bridge}-cut`;
 const deleteTableCommands = (table: string) => `add table ${table}\ndelete table ${table}\n`;
 
 /**
  * Deletes the node's nftables table of injected network partitions. Idempotent. Rejects with RuntimeError.
  */
 export async function removePartitions(world: World, dataDirectory: string): Promise<void> {
-  await runNft(world, deleteTableCommands(tableOf(dataDirectory)));
+  await runNft(world, deleteTableCommands(tableNameOf(dataDirectory)));
 }
 
 /**
@@ -23,10 +23,10 @@ export async function removePartitions(world: World, dataDirectory: string): Pro
  */
 export class PartitionTable {
   readonly #world: World;
-  readonly #table: string;
+  readonly #tableName: string;
   readonly #node: PartitionNode;
   /** The nft commands that were last applied, or undefined if the table's content is unknown. */
-  #written: string | undefined;
+  #appliedCommands: string | undefined;
   /**
    * Dropped packets by fault id. Rewriting the table resets its counters, so earlier counts are stored
    * separately.
@@ -37,14 +37,14 @@ export class PartitionTable {
 
   constructor(world: World, dataDirectory: string, node: PartitionNode) {
     this.#world = world;
-    this.#table = tableOf(dataDirectory);
+    this.#tableName = tableNameOf(dataDirectory);
     this.#node = node;
   }
 
   /** Returns why nftables cannot be used, or undefined. Changes no rule. */
   unsupportedReason(): Promise<string | undefined> {
-    const sample: Partition = { id: 'check', addresses: undefined, peers: undefined, direction: 'both' };
-    return runNft(this.#world, this.#buildCommands([sample]), ['--check']).then(
+    const samplePartition: Partition = { id: 'check', addresses: undefined, peers: undefined, direction: 'both' };
+    return runNft(this.#world, this.#buildCommands([samplePartition]), ['--check']).then(
       () => undefined,
       (error: unknown) => `that needs nftables (${messageOf(error)})`,
     );
@@ -52,9 +52,9 @@ export class PartitionTable {
 
   async write(partitions: readonly Partition[]): Promise<void> {
     const commands = this.#buildCommands(partitions);
-    if (commands === this.#written) return;
+    if (commands === this.#appliedCommands) return;
     await runNft(this.#world, commands);
-    this.#written = commands;
+    this.#appliedCommands = commands;
     this.#earlierHits = new Map(partitions.map(({ id }) => [id, this.hits(id)]));
     this.#currentHits = new Map();
   }
@@ -73,17 +73,17 @@ export class PartitionTable {
     if (![...this.#earlierHits.keys()].some((id) => isDue || this.hits(id) === 0)) return;
     this.#countedAtMs = nowMs;
     try {
-      this.#currentHits = parseDropCounts(await runNft(this.#world, `list table ${this.#table}\n`));
+      this.#currentHits = parseDropCounts(await runNft(this.#world, `list table ${this.#tableName}\n`));
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       // A firewall restart has removed the table. The next write restores it, or reports the error.
-      this.#written = undefined;
+      this.#appliedCommands = undefined;
     }
   }
 
   #buildCommands(partitions: readonly Partition[]): string {
-    const table = partitions.length === 0 ? '' : `table ${this.#table} {\n${partitionChains(this.#node, partitions)}\n}\n`;
-    return `${deleteTableCommands(this.#table)}${table}`;
+    const table = partitions.length === 0 ? '' : `table ${this.#tableName} {\n${partitionChains(this.#node, partitions)}\n}\n`;
+    return `${deleteTableCommands(this.#tableName)}${table}`;
   }
 }
 

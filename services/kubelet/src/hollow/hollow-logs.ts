@@ -18,7 +18,7 @@ export function createHollowLogHandler(world: World, nodeOf: NodeLookup): Stream
     const node = nodeOf(`${options.namespace}/${options.pod}`);
     if (node === undefined) throw new WireError('notFound', `pod "${options.pod}" does not exist`);
     const { runtime, manager } = node;
-    const containerRun = await selectRun({ world, runtime, waitingOf: manager.waitingOf.bind(manager) }, options);
+    const containerRun = await selectRun({ world, runtime, waitingReasonOf: manager.waitingReasonOf.bind(manager) }, options);
     stream.send({ head: { code: 200, headers: { 'content-type': 'text/plain' } }, payload: noBytes });
     const formatter = new LogFormatter(options);
     let remainingBytes = options.limitBytes;
@@ -35,7 +35,7 @@ export function createHollowLogHandler(world: World, nodeOf: NodeLookup): Stream
       remainingBytes -= payload.length;
       if (payload.length > 0) stream.send({ head: {}, payload });
       if (!options.follow || hasExited || remainingBytes <= 0) return;
-      await stream.writable();
+      await stream.waitUntilWritable();
       await world.timers.sleep(followPollMs);
     }
   };

@@ -8,7 +8,7 @@ import type { TimingWheel } from '../runtime/hollow/timing-wheel.js';
 
 /** Kubernetes' intervals: the lease is renewed every 10 s; an unchanged status is written every 5 min. */
 const leaseRenewIntervalMs = 10_000;
-const statusMs = 300_000;
+const statusIntervalMs = 300_000;
 const retryDelayMs = 1_000;
 /** The maximum number of concurrent API calls across all nodes. Further calls are queued. */
 const concurrentCallsMax = 32;
@@ -130,7 +130,7 @@ export class HollowNodes {
   }
 
   /** Returns whether the call succeeded. If not, the caller retries. */
-  async #try(name: string, sendRequest: () => Promise<unknown>): Promise<boolean> {
+  async #tryRequest(name: string, sendRequest: () => Promise<unknown>): Promise<boolean> {
     try {
       await sendRequest();
       return true;
@@ -143,7 +143,7 @@ export class HollowNodes {
 
   async #register(spec: HollowNodeSpec): Promise<void> {
     const { wheel, world } = this.#options;
-    const succeeded = await this.#try(spec.name, async () => {
+    const succeeded = await this.#tryRequest(spec.name, async () => {
       await this.#createNode(spec);
       await this.#renewLease(await this.#writeStatus(spec.name));
     });
@@ -154,7 +154,7 @@ export class HollowNodes {
     this.#registeredCount += 1;
     // Each node gets a random offset within the interval, which spreads the load on the apiserver.
     wheel.schedule(world.random.next() * leaseRenewIntervalMs, () => this.#runHeartbeat(spec.name));
-    wheel.schedule(statusMs * (0.5 + world.random.next() / 2), () =>
+    wheel.schedule(statusIntervalMs * (0.5 + world.random.next() / 2), () =>
       this.#reportStatusPeriodically(spec.name),
     );
   }
@@ -168,7 +168,7 @@ export class HollowNodes {
       return;
     }
     this.#enqueue(async () => {
-      const succeeded = await this.#try(name, () => this.#renewLease(node));
+      const succeeded = await this.#tryRequest(name, () => this.#renewLease(node));
       wheel.schedule(succeeded ? leaseRenewIntervalMs : retryDelayMs, () => this.#runHeartbeat(name));
     });
   }
@@ -176,12 +176,12 @@ export class HollowNodes {
   #reportStatusPeriodically(name: string): void {
     if (this.#deletedNodes.has(name)) return;
     if (!isHeartbeatStopped(this.#informer.get(name))) this.#enqueue(() => this.#reportStatus(name));
-    this.#options.wheel.schedule(statusMs, () => this.#reportStatusPeriodically(name));
+    this.#options.wheel.schedule(statusIntervalMs, () => this.#reportStatusPeriodically(name));
   }
 
   async #reportStatus(name: string): Promise<void> {
     const { wheel } = this.#options;
-    const succeeded = this.#deletedNodes.has(name) || (await this.#try(name, () => this.#writeStatus(name)));
+    const succeeded = this.#deletedNodes.has(name) || (await this.#tryRequest(name, () => this.#writeStatus(name)));
     if (!succeeded) wheel.schedule(retryDelayMs, () => this.#enqueue(() => this.#reportStatus(name)));
   }
 
@@ -241,8 +241,8 @@ function buildNodeStatus(
   const { name, host, port, capacity, now } = nodeDetails;
   const buildCondition = (type: string, status: string, reason: string, message: string) => {
     const previousCondition = node?.status?.conditions?.find((existing) => existing.type === type);
-    const since = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
-    return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: since };
+    const transitionTime = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
+    return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: transitionTime };
   };
   const noPressureCondition = (type: string, reason: string, message: string) =>
     buildCondition(type, 'False', reason, message);

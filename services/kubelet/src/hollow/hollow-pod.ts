@@ -35,7 +35,7 @@ export function toHollowPod(pod: Pod, rules: readonly ParsedRule[]): Pod {
   if (containersWithPullFailure.length > 0)
     annotations[missingImagesAnnotation] = containersWithPullFailure.map(({ image }) => image).join(' ');
   const { volumes: _volumes, runtimeClassName: _runtimeClass, ...remainingSpec } = spec;
-  const strip = (container: Container) => strippedContainer(container, annotations);
+  const strip = (container: Container) => stripContainer(container, annotations);
   return {
     ...pod,
     metadata: { ...pod.metadata, annotations },
@@ -51,7 +51,7 @@ function pullFails(annotations: Annotations, container: string): boolean {
   return readHollowSetting(annotations, 'image-pull-fails', container) === 'true';
 }
 
-function strippedContainer(container: Container, annotations: Readonly<Record<string, string>>): Container {
+function stripContainer(container: Container, annotations: Readonly<Record<string, string>>): Container {
   const { name, image, restartPolicy, restartPolicyRules, resources, resizePolicy } = container;
   // A hollow node has every image, so only the policy Always leads to a pull that can fail.
   const imagePullPolicy = pullFails(annotations, name) ? 'Always' : container.imagePullPolicy;

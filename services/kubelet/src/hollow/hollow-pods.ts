@@ -58,7 +58,7 @@ export class HollowPods {
    * For each pod key, the nodes that run the pod or still have to clean up a deleted pod with the same name.
    */
   readonly #nodesByPod = new Map<string, Set<HollowNode>>();
-  readonly #scheduled = new Map<string, { readonly atMs: number; readonly entry: WheelEntry }>();
+  readonly #pendingReconciles = new Map<string, { readonly atMs: number; readonly entry: WheelEntry }>();
 
   constructor(options: HollowPodsOptions) {
     this.#options = options;
@@ -129,8 +129,8 @@ export class HollowPods {
       },
     };
     const services = { list: () => [] }; // Containers get no environment, so services are not needed.
-    const shared = { ...this.#options, pods, services, queue: this.#queue, allocatable };
-    const manager = new PodManager({ ...shared, runtime });
+    const managerOptions = { ...this.#options, pods, services, queue: this.#queue, allocatable };
+    const manager = new PodManager({ ...managerOptions, runtime });
     return { manager, runtime };
   }
 
@@ -157,7 +157,7 @@ export class HollowPods {
       else if (this.nodeOf(key) !== node) nodes.delete(node);
     }
     if (nodes.size === 0) this.#nodesByPod.delete(key);
-    this.#schedule(key, requeueMs);
+    this.#scheduleReconcile(key, requeueMs);
     return undefined;
   }
 
@@ -175,30 +175,30 @@ export class HollowPods {
     }
     const delaySetting = readHollowSetting(annotationsWithRules(pod, rules), 'start-delay') ?? '';
     const delayMs = parsePeriodMs(delaySetting) ?? this.#options.startDelayMs;
-    const scheduled = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime;
-    const sinceMs = Date.parse(scheduled ?? pod.metadata.creationTimestamp ?? '');
-    return Number.isNaN(sinceMs) ? 0 : sinceMs + delayMs - this.#options.world.clock.nowMs();
+    const scheduledTime = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')?.lastTransitionTime;
+    const scheduledAtMs = Date.parse(scheduledTime ?? pod.metadata.creationTimestamp ?? '');
+    return Number.isNaN(scheduledAtMs) ? 0 : scheduledAtMs + delayMs - this.#options.world.clock.nowMs();
   }
 
   /**
    * Schedules the next reconciliation of a pod. Does nothing if an earlier reconciliation is already
    * scheduled.
    */
-  #schedule(key: string, delayMs: number | undefined): void {
+  #scheduleReconcile(key: string, delayMs: number | undefined): void {
     const { wheel, world } = this.#options;
     const nowMs = world.clock.monotonicMs();
-    const pendingReconcile = this.#scheduled.get(key);
+    const pendingReconcile = this.#pendingReconciles.get(key);
     if (delayMs === undefined) {
       pendingReconcile?.entry.cancel();
-      this.#scheduled.delete(key);
+      this.#pendingReconciles.delete(key);
       return;
     }
     if (pendingReconcile !== undefined && pendingReconcile.atMs > nowMs && pendingReconcile.atMs <= nowMs + delayMs) return;
     pendingReconcile?.entry.cancel();
     const entry = wheel.schedule(delayMs, () => {
-      this.#scheduled.delete(key);
+      this.#pendingReconciles.delete(key);
       this.#queue.add(key);
     });
-    this.#scheduled.set(key, { atMs: nowMs + delayMs, entry });
+    this.#pendingReconciles.set(key, { atMs: nowMs + delayMs, entry });
   }
 }

@@ -13,7 +13,7 @@ import {
   type Pod,
   parseFirstDocument,
   parseQuantity,
-  yamlNodes,
+  parseYamlNodes,
 } from '@kubelab/api';
 import { UserFileError } from '@kubelab/world';
 import { parsePeriodMs } from '@kubelab/world/duration';
@@ -97,7 +97,7 @@ const ruleFields: Readonly<Record<string, FieldType>> = {
 /** Parses a list of rules in YAML or JSON. An empty text has no rules. Throws UserFileError. */
 export function parsePodRules(text: string): ParsedRule[] {
   const rules = parseFirstDocument(text) ?? [];
-  const [rootNode, secondDocument] = yamlNodes(text);
+  const [rootNode, secondDocument] = parseYamlNodes(text);
   if (!Array.isArray(rules) || rules.length > rulesMax || secondDocument !== undefined)
     throw new UserFileError({}, `the rules must be a single list with at most ${rulesMax} entries`);
   return rules.map((rule: unknown, index) => {
@@ -152,7 +152,7 @@ export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Re
   );
   if (matchingRules.length === 0) return annotations;
   const annotate = (container: Container, candidateRules: readonly ParsedRule[]) => {
-    for (const [key, value] of Object.entries(settingsOf(container, candidateRules))) {
+    for (const [key, value] of Object.entries(mergeRuleSettings(container, candidateRules))) {
       // The start delay applies to the whole pod, so its annotation has no container prefix.
       const prefix = key === 'start-delay' ? '' : `${container.name}.`;
       if (readHollowSetting(podAnnotations, key, container.name) === undefined)
@@ -165,7 +165,7 @@ export function annotationsWithRules(pod: Pod, rules: readonly ParsedRule[]): Re
   return annotations;
 }
 
-function settingsOf({ name, image = '' }: Container, rules: readonly ParsedRule[]): Annotations {
+function mergeRuleSettings({ name, image = '' }: Container, rules: readonly ParsedRule[]): Annotations {
   const mergedSettings: Record<string, string> = {};
   for (const { match, settings } of rules)
     if (matchesGlob(match.container, name) && matchesGlob(match.image, image))

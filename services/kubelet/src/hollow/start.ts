@@ -60,12 +60,12 @@ export async function startHollowKubelet(
   const recorder = new EventRecorder({ world, log, client, component: 'kubelet' });
   const events = config.withEvents ? recorder : { record: () => {} };
   const nodes = hollowNodeSpecs(config.nodes);
-  const shared = { world, log, client, wheel, nodes };
+  const commonOptions = { world, log, client, wheel, nodes };
   const backoff = new Backoff(config.containerRestartBackoffMs);
   const { startDelayMs, capacity, tainted } = config;
   const podsClient = new Client(boundedTransport(transport, podRequestsMax));
   const pods = new HollowPods({
-    ...shared,
+    ...commonOptions,
     client: podsClient,
     events,
     backoff,
@@ -82,7 +82,7 @@ export async function startHollowKubelet(
   const service = createHollowService(world, pods);
   const server = await serveWire(context, { address: config.listen, tls, services: [service, config.debug] });
   const address = { host: nodeIp, port: server.address.port };
-  const heartbeats = new HollowNodes({ ...shared, address, capacity, tainted });
+  const heartbeats = new HollowNodes({ ...commonOptions, address, capacity, tainted });
   pods.start();
   heartbeats.start();
   return {

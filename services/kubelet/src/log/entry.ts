@@ -21,12 +21,12 @@ export interface LogEntry {
 const timeLength = '2016-10-06T00:17:09.669794202Z'.length;
 const timeLengthMax = '2016-10-06T00:17:09.669794202+02:00'.length;
 /** Offsets after the time: ` stdout F CONTENT`. */
-const streamAt = ' '.length;
-const tagAt = streamAt + 'stdout '.length;
-const contentOffset = tagAt + 'F '.length;
+const streamOffset = ' '.length;
+const tagOffset = streamOffset + 'stdout '.length;
+const contentOffset = tagOffset + 'F '.length;
 const newline = 10;
 const space = 32;
-const utc = 'Z'.charCodeAt(0);
+const utcSuffix = 'Z'.charCodeAt(0);
 const fullLineTag = 'F'.charCodeAt(0);
 /** Longer lines are split, like in containerd and Docker. */
 export const contentBytesMax = 16 * 1024;
@@ -49,16 +49,16 @@ export function encodeEntries(stream: LogStream, time: string, data: Uint8Array)
   const parts: Uint8Array[] = [];
   for (let startOffset = 0; startOffset < data.length; ) {
     const end = data.indexOf(newline, startOffset);
-    const to = Math.min(end < 0 ? data.length : end, startOffset + contentBytesMax);
-    parts.push(to === end ? prefixes.F : prefixes.P, data.subarray(startOffset, to), lineEnd);
-    startOffset = to === end ? to + 1 : to;
+    const contentEnd = Math.min(end < 0 ? data.length : end, startOffset + contentBytesMax);
+    parts.push(contentEnd === end ? prefixes.F : prefixes.P, data.subarray(startOffset, contentEnd), lineEnd);
+    startOffset = contentEnd === end ? contentEnd + 1 : contentEnd;
   }
   return parts;
 }
 
 /** Returns the offset of the space after the time of an entry. */
-function timeEndOf(data: Uint8Array, startOffset: number): number {
-  const isUtc = data[startOffset + timeLength - 1] === utc && data[startOffset + timeLength] === space;
+function findTimeEnd(data: Uint8Array, startOffset: number): number {
+  const isUtc = data[startOffset + timeLength - 1] === utcSuffix && data[startOffset + timeLength] === space;
   return isUtc ? startOffset + timeLength : data.indexOf(space, startOffset);
 }
 
@@ -77,12 +77,12 @@ export function parseEntries(data: Uint8Array): { readonly entries: LogEntry[]; 
   for (;;) {
     const end = data.indexOf(newline, startOffset);
     if (end < 0) return { entries, bytes: startOffset };
-    const timeEnd = timeEndOf(data, startOffset);
-    const endsLine = data[timeEnd + tagAt] === fullLineTag;
+    const timeEnd = findTimeEnd(data, startOffset);
+    const endsLine = data[timeEnd + tagOffset] === fullLineTag;
     // `stdout` and `stderr` first differ at index 3, so that byte identifies the stream.
     entries.push({
       time: normalizeTime(decoder.decode(data.subarray(startOffset, timeEnd))),
-      stream: data[timeEnd + streamAt + 3] === 'o'.charCodeAt(0) ? 'stdout' : 'stderr',
+      stream: data[timeEnd + streamOffset + 3] === 'o'.charCodeAt(0) ? 'stdout' : 'stderr',
       content: data.subarray(Math.min(end, timeEnd + contentOffset), endsLine ? end + 1 : end),
       endsLine,
     });
@@ -98,7 +98,7 @@ export function countLines(data: Uint8Array): { readonly lines: number; readonly
   let lines = 0;
   let startOffset = 0;
   for (let end = data.indexOf(newline); end >= 0; end = data.indexOf(newline, startOffset)) {
-    if (data[timeEndOf(data, startOffset) + tagAt] === fullLineTag) lines += 1;
+    if (data[findTimeEnd(data, startOffset) + tagOffset] === fullLineTag) lines += 1;
     startOffset = end + 1;
   }
   return { lines, bytes: startOffset === 0 ? data.length : startOffset };
@@ -108,7 +108,7 @@ export function countLines(data: Uint8Array): { readonly lines: number; readonly
  * Finds the offset at which the last `count` lines begin. If `data` does not reach back that far, `remainingLines` is
  * the number of lines still to find in the previous log file. It can be 0, because a line can span two files.
  */
-export function tailOffset(
+export function findTailOffset(
   data: Uint8Array,
   count: number,
   isNewestFile: boolean,
@@ -117,7 +117,7 @@ export function tailOffset(
   let isLastEntry = isNewestFile;
   for (let end = data.length; end > 0; ) {
     const start = end < 2 ? 0 : data.lastIndexOf(newline, end - 2) + 1;
-    if (isLastEntry || data[timeEndOf(data, start) + tagAt] === fullLineTag) {
+    if (isLastEntry || data[findTimeEnd(data, start) + tagOffset] === fullLineTag) {
       if (remainingLines === 0) return { offset: end, remainingLines: undefined };
       remainingLines -= 1;
     }

@@ -49,7 +49,7 @@ export class LineJoiner {
   #lineCount: number;
   /** The position at which each stream resumed. Earlier entries were emitted by a previous reader. */
   readonly #resumeOffsets: Readonly<Record<Stream, LogOffset>>;
-  readonly #unfinished = new Map<Stream, PartialLine>();
+  readonly #unfinishedLines = new Map<Stream, PartialLine>();
   /**
    * The bytes of a UTF-8 character that was split at the end of a partial line. They are prepended to the
    * stream's next output.
@@ -76,7 +76,7 @@ export class LineJoiner {
   get position(): string {
     const offsets = streams.map((stream) => {
       const resumeOffset = this.#resumeOffsets[stream];
-      return this.#unfinished.get(stream)?.startOffset ?? (isBefore(this.readOffset, resumeOffset) ? resumeOffset : this.readOffset);
+      return this.#unfinishedLines.get(stream)?.startOffset ?? (isBefore(this.readOffset, resumeOffset) ? resumeOffset : this.readOffset);
     });
     const carriedBytes = streams.map((stream) => Buffer.from(this.#carriedBytes[stream], 'latin1').toString('hex'));
     return [this.#lineCount, ...offsets.flatMap(({ part, offset }) => [part, offset]), ...carriedBytes].join('-');
@@ -84,7 +84,7 @@ export class LineJoiner {
 
   /** When the oldest unfinished line began. */
   get unfinishedSinceMs(): number | undefined {
-    const times = [...this.#unfinished.values()].map(({ timeMs }) => timeMs);
+    const times = [...this.#unfinishedLines.values()].map(({ timeMs }) => timeMs);
     return times.length === 0 ? undefined : Math.min(...times);
   }
 
@@ -107,11 +107,11 @@ export class LineJoiner {
       const stream = streamSuffix === 'err' ? 'e' : 'o';
       const startOffset = { part, offset: offset + start };
       if (isBefore(startOffset, this.#resumeOffsets[stream])) continue;
-      const line = this.#unfinished.get(stream) ?? { startOffset, timeMs, text: '' };
+      const line = this.#unfinishedLines.get(stream) ?? { startOffset, timeMs, text: '' };
       line.text += text.slice(start + header.length, end);
       if (tag === 'F') this.#lineCount += 1;
       if (tag !== 'P' || line.text.length >= lineBytesMax) this.#emitLine(stream, line, tag === 'P');
-      else this.#unfinished.set(stream, line);
+      else this.#unfinishedLines.set(stream, line);
     }
     this.readOffset = { part, offset: offset + bytes };
   }
@@ -121,7 +121,7 @@ export class LineJoiner {
    * infinite.
    */
   flush(untilMs = Number.POSITIVE_INFINITY): void {
-    for (const [stream, line] of this.#unfinished)
+    for (const [stream, line] of this.#unfinishedLines)
       if (line.timeMs <= untilMs) this.#emitLine(stream, line, Number.isFinite(untilMs));
   }
 
@@ -140,7 +140,7 @@ export class LineJoiner {
   }
 
   /** Returns the lines that have been finished since the last call. */
-  take(): LineBatch | undefined {
+  takeLines(): LineBatch | undefined {
     if (this.#output === '') return undefined;
     const lines = { payload: Buffer.from(this.#output, 'latin1'), fromMs: this.#fromMs, toMs: this.#toMs };
     [this.#output, this.#fromMs, this.#toMs] = ['', Number.POSITIVE_INFINITY, 0];
@@ -151,7 +151,7 @@ export class LineJoiner {
     const text = this.#carriedBytes[stream] + lastPart;
     const carriedBytes = isPartial ? (incompleteUtf8.exec(text.slice(-3))?.[0] ?? '') : '';
     this.#carriedBytes[stream] = carriedBytes;
-    this.#unfinished.delete(stream);
+    this.#unfinishedLines.delete(stream);
     // A terminal ends its lines with CR LF.
     const content = text.slice(
       0,

@@ -14,9 +14,9 @@ type Disk = Pick<World, 'disk'>;
 const chunkBytes = 256 * 1024;
 
 /** Resolves to undefined if a file or folder does not exist. */
-export async function unlessAbsent<T>(work: Promise<T>): Promise<T | undefined> {
+export async function ignoreNotFound<T>(operation: Promise<T>): Promise<T | undefined> {
   try {
-    return await work;
+    return await operation;
   } catch (error) {
     if (error instanceof DiskError && error.code === 'notFound') return undefined;
     throw error;
@@ -25,12 +25,12 @@ export async function unlessAbsent<T>(work: Promise<T>): Promise<T | undefined> 
 
 /** Lists a log's files `0`, `1`, ... in order. The log rotates to the next number when a file is full. */
 export async function listParts({ disk }: Disk, logPath: string): Promise<number[]> {
-  const fileNames = (await unlessAbsent(disk.list(logPath))) ?? [];
+  const fileNames = (await ignoreNotFound(disk.list(logPath))) ?? [];
   return fileNames.map(Number).sort((a, b) => a - b);
 }
 
 export async function readRemovedParts({ disk }: Disk, logPath: string): Promise<RemovedParts> {
-  const data = await unlessAbsent(disk.readFile(removedPartsPath(logPath)));
+  const data = await ignoreNotFound(disk.readFile(removedPartsPath(logPath)));
   return decodeRemovedParts(new TextDecoder().decode(data));
 }
 

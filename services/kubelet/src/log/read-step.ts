@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 import type { LineJoiner } from './line-joiner.js';
-import { listParts, readRemovedParts, unlessAbsent } from './parts.js';
+import { listParts, readRemovedParts, ignoreNotFound } from './parts.js';
 
 const chunkBytesMax = 128 * 1024;
 const newline = 10;
@@ -34,8 +34,8 @@ export async function readLogChunk(
   // the next file has data or has itself been rotated.
   const isPartComplete =
     nextPart !== undefined &&
-    (partAfterNext !== undefined || (await unlessAbsent(disk.fileSize(`${logPath}/${nextPart}`))) !== 0);
-  const file = await unlessAbsent(disk.open(`${logPath}/${part}`));
+    (partAfterNext !== undefined || (await ignoreNotFound(disk.fileSize(`${logPath}/${nextPart}`))) !== 0);
+  const file = await ignoreNotFound(disk.open(`${logPath}/${part}`));
   if (file === undefined) return { isAtEnd: false, dropped: 0 };
   try {
     const remainingBytes = Math.max(0, (await file.size()) - offset);

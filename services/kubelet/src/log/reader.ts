@@ -1,5 +1,5 @@
 import type { DiskFile, World } from '@kubelab/world';
-import { entryBytesMax, type LogEntry, parseEntries, tailOffset } from './entry.js';
+import { entryBytesMax, type LogEntry, parseEntries, findTailOffset } from './entry.js';
 import { listParts } from './parts.js';
 
 const chunkBytes = 4 * entryBytesMax;
@@ -39,8 +39,8 @@ export class LogReader {
       await this.#openPart(part, 0);
       const size = (await this.#file?.size()) ?? 0;
       const data = (await this.#file?.read(0, size)) ?? new Uint8Array();
-      const whole = data.subarray(0, data.lastIndexOf(10) + 1);
-      const tail = tailOffset(whole, remainingLines, part === parts.at(-1));
+      const completeEntries = data.subarray(0, data.lastIndexOf(10) + 1);
+      const tail = findTailOffset(completeEntries, remainingLines, part === parts.at(-1));
       this.#offset = tail.offset;
       if (tail.remainingLines === undefined) return;
       remainingLines = tail.remainingLines;

@@ -21,7 +21,7 @@ export async function readHardware(dataDirectory: string): Promise<Hardware> {
   const cores = [
     ...(await readOrEmpty('/proc/cpuinfo')).matchAll(/^physical id\s*: (\d+)$.*?^core id\s*: (\d+)$/gms),
   ];
-  const swap = /^SwapTotal: +(\d+) kB$/m.exec(await readOrEmpty('/proc/meminfo'))?.[1];
+  const swapKib = /^SwapTotal: +(\d+) kB$/m.exec(await readOrEmpty('/proc/meminfo'))?.[1];
   const [directory, { blocks, bsize }] = await Promise.all([realpath(dataDirectory), statfs(dataDirectory)]);
   const mounts = process.platform === 'linux' ? await readMountTable() : [];
   const enclosingMounts = mounts.filter(({ path }) => isWithin(directory, path));
@@ -34,7 +34,7 @@ export async function readHardware(dataDirectory: string): Promise<Hardware> {
     },
     physicalCores: new Set(cores.map(([, socket, core]) => `${socket} ${core}`)).size || undefined,
     sockets: new Set(cores.map(([, socket]) => socket)).size || undefined,
-    swapBytes: swap === undefined ? undefined : Number(swap) * 1_024,
+    swapBytes: swapKib === undefined ? undefined : Number(swapKib) * 1_024,
     disk: { device, sizeBytes: blocks * bsize },
   };
 }

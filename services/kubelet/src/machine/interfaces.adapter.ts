@@ -36,11 +36,11 @@ export function readInterfaces(pid: number | 'self'): InterfaceStats[] | undefin
 export function parseInterfaces(text: string): InterfaceStats[] {
   const interfaces = [...text.matchAll(/^ *([^\s:]+): *([\d ]+)$/gm)].map(([, name = '', columns = '']) => {
     const counters = columns.split(/ +/).map(Number);
-    const traffic = (firstColumn: number): Traffic => {
+    const parseTraffic = (firstColumn: number): Traffic => {
       const [bytes = 0, packets = 0, errors = 0, dropped = 0] = counters.slice(firstColumn);
       return { bytes, packets, errors, dropped };
     };
-    return { name, received: traffic(0), sent: traffic(8) };
+    return { name, received: parseTraffic(0), sent: parseTraffic(8) };
   });
   return interfaces.filter(
     ({ name, received, sent }) => name === 'eth0' || (name !== 'lo' && received.bytes + sent.bytes > 0),

@@ -16,10 +16,10 @@ export async function readMountTable(): Promise<MountEntry[]> {
   return lines.map((line) => {
     const [path = '', options = ''] = line.split(' ').slice(4);
     // Whitespace and backslashes in paths are escaped in octal (proc_pid_mountinfo(5)).
-    const unescaped = path.replace(/\\([0-7]{3})/g, (_, octal) =>
+    const unescapedPath = path.replace(/\\([0-7]{3})/g, (_, octal) =>
       String.fromCharCode(Number.parseInt(octal, 8)),
     );
-    return { path: unescaped, options: options.split(','), source: line.split(' - ')[1]?.split(' ')[1] };
+    return { path: unescapedPath, options: options.split(','), source: line.split(' - ')[1]?.split(' ')[1] };
   });
 }
 

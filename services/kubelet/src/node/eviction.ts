@@ -17,7 +17,7 @@ export interface Threshold {
   readonly text: string;
 }
 
-const signals: readonly Signal[] = ['memory.available', 'nodefs.available'];
+const supportedSignals: readonly Signal[] = ['memory.available', 'nodefs.available'];
 
 /**
  * Parses the value of --eviction-hard, such as `memory.available<100Mi,nodefs.available<512Mi`. Throws an
@@ -29,9 +29,9 @@ export function parseThresholds(text: string): Threshold[] {
     .filter((part) => part !== '')
     .map((part) => {
       const [name, amount = ''] = part.split('<');
-      const signal = signals.find((known) => known === name);
+      const signal = supportedSignals.find((known) => known === name);
       if (signal === undefined)
-        throw new Error(`eviction signal '${name}' must be one of ${signals.join(', ')}`);
+        throw new Error(`eviction signal '${name}' must be one of ${supportedSignals.join(', ')}`);
       if (!/^\d+(\.\d+)?([KMGT]i?)?$/.test(amount))
         throw new Error(`'${amount}' is not a quantity, in '${part}'`);
       return { signal, bytes: quantityValue(amount), text: amount };
@@ -40,14 +40,14 @@ export function parseThresholds(text: string): Threshold[] {
 
 export interface Candidate {
   readonly pod: Pod;
-  readonly use: PodUsage;
+  readonly usage: PodUsage;
 }
 
 /** Returns the active pods together with their resource use. */
-export function listCandidates(pods: readonly Pod[], uses: readonly PodUsage[]): Candidate[] {
+export function listCandidates(pods: readonly Pod[], usages: readonly PodUsage[]): Candidate[] {
   return pods.flatMap((pod) => {
-    const use = uses.find(({ uid }) => uid === pod.metadata.uid);
-    return use === undefined || !isActive(pod) ? [] : [{ pod, use }];
+    const usage = usages.find(({ uid }) => uid === pod.metadata.uid);
+    return usage === undefined || !isActive(pod) ? [] : [{ pod, usage }];
   });
 }
 
@@ -56,7 +56,7 @@ const memoryRequestOf = (pod: Pod) =>
     (sum, container) => sum + quantityValue(container.resources?.requests?.memory),
     0,
   );
-const memoryUsageOf = ({ use }: Candidate) => totalUsage(use.containers).memoryBytes;
+const memoryUsageOf = ({ usage }: Candidate) => totalUsage(usage.containers).memoryBytes;
 
 /**
  * Sorts pods in the order in which they are evicted for memory: pods that use more than they requested come
@@ -89,11 +89,11 @@ export function evictionMessage(threshold: Threshold, availableBytes: number, ca
   const summary = `The node was low on resource: ${resource}. Threshold quantity: ${threshold.text}, available: ${formatKi(availableBytes)}. `;
   if (resource !== 'memory') return summary;
   const overRequestMessages = (candidate.pod.spec?.containers ?? []).flatMap(({ name, resources }) => {
-    const used = candidate.use.containers.find((use) => use.name === name)?.memoryBytes ?? 0;
+    const usedBytes = candidate.usage.containers.find((use) => use.name === name)?.memoryBytes ?? 0;
     const request = resources?.requests?.memory ?? '0';
-    if (used <= quantityValue(request)) return [];
+    if (usedBytes <= quantityValue(request)) return [];
     return [
-      `Container ${name} was using ${formatKi(used)}, request is ${request}, has larger consumption of memory. `,
+      `Container ${name} was using ${formatKi(usedBytes)}, request is ${request}, has larger consumption of memory. `,
     ];
   });
   return summary + overRequestMessages.join('');

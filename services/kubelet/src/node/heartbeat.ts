@@ -46,7 +46,7 @@ export interface HeartbeatOptions {
 
 /** The same as in Kubernetes: a quarter of the lease's duration. */
 const leaseRenewIntervalMs = 10_000;
-const statusEveryMs = 60_000;
+const statusIntervalMs = 60_000;
 const retryDelayMs = 500;
 /** A node that shuts down waits only this long for apiservers, which may be shutting down too. */
 const shutdownDeadlineMs = 5_000;
@@ -82,7 +82,7 @@ export class Heartbeat {
   }
 
   /** Reports that the node is no longer ready (KEP-2000). Logs a warning if no apiserver can be reached. */
-  async shutDown(): Promise<void> {
+  async reportShutdown(): Promise<void> {
     this.#shuttingDown = true;
     try {
       const callContext = { deadlineMs: shutdownDeadlineMs };
@@ -106,16 +106,16 @@ export class Heartbeat {
 
   async #run(): Promise<void> {
     const { world, log } = this.#options;
-    let statusAtMs = Number.NEGATIVE_INFINITY;
+    let statusReportedAtMs = Number.NEGATIVE_INFINITY;
     while (!this.#isStopped) {
       this.#wakeUp = new AbortController();
       let delayMs = leaseRenewIntervalMs;
       try {
         const node = this.#nodeInformer.get(this.#options.nodeName) ?? (await this.#getOrCreateNode());
         const nowMs = world.clock.monotonicMs();
-        if (!this.#hasExpectedReadiness(node) || nowMs - statusAtMs >= statusEveryMs) {
+        if (!this.#hasExpectedReadiness(node) || nowMs - statusReportedAtMs >= statusIntervalMs) {
           await this.#reportStatus(node);
-          statusAtMs = nowMs;
+          statusReportedAtMs = nowMs;
         }
         await renewNodeLease(this.#options.client, node, world.clock.nowMs());
         this.isRegistered = true;
@@ -154,11 +154,11 @@ export class Heartbeat {
     const { world, client, nodeName, nodeIp, nodeIpv6, kubeletPort, machine, capacity } = this.#options;
     const now = timestamp(world.clock.nowMs());
     const { dataDirectory, thresholds, runtimeInfo } = this.#options;
-    const pressureConditions = await measurePressure(world, { dataDirectory, use: readMachineUsage(), thresholds });
+    const pressureConditions = await measurePressure(world, { dataDirectory, usage: readMachineUsage(), thresholds });
     const buildCondition = (type: string, status: string, reason: string, message: string) => {
       const previousCondition = node.status?.conditions?.find((existing) => existing.type === type);
-      const since = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
-      return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: since };
+      const transitionTime = previousCondition?.status === status ? (previousCondition.lastTransitionTime ?? now) : now;
+      return { type, status, reason, message, lastHeartbeatTime: now, lastTransitionTime: transitionTime };
     };
     const status = {
       addresses: [

@@ -94,18 +94,18 @@ async function measureLocalStorage(
 ): Promise<LocalStorageUsage> {
   const { uid } = pod.metadata;
   const sandbox = (await runtime.ListPodSandbox()).find((listed) => listed.uid === uid);
-  const volumes = new Map<string, number>();
+  const bytesByVolume = new Map<string, number>();
   const bytesByContainer = new Map<string, number>();
-  if (uid === undefined || sandbox === undefined) return { volumes, bytesByContainer, total: 0 };
+  if (uid === undefined || sandbox === undefined) return { bytesByVolume, bytesByContainer, totalBytes: 0 };
   for (const volume of pod.spec?.volumes ?? []) {
     const directory = volume.emptyDir && (await emptyDirPathOf(world, volume, sandbox));
-    if (directory !== undefined) volumes.set(volume.name, await diskUse(directory));
+    if (directory !== undefined) bytesByVolume.set(volume.name, await diskUse(directory));
   }
   for (const { name, logPath } of await runtime.ListContainers(uid)) {
     const bytes = await diskUse(logPath.slice(0, logPath.lastIndexOf('/')));
     bytesByContainer.set(name, (bytesByContainer.get(name) ?? 0) + bytes);
   }
-  return { volumes, bytesByContainer, total: await diskUse(sandbox.directory) };
+  return { bytesByVolume, bytesByContainer, totalBytes: await diskUse(sandbox.directory) };
 }
 
 function createEvictionManager(dependencies: HousekeepingDependencies): EvictionManager {

@@ -54,9 +54,9 @@ export class ImageCollector {
 
   async collect(): Promise<void> {
     const { world, runtime, dataDirectory, imageGc = imageGcDefaults } = this.#dependencies;
-    const usedPercent = async () =>
+    const readUsedPercent = async () =>
       100 * (1 - (await world.disk.freeBytes(dataDirectory)) / readDiskSize(dataDirectory));
-    const isAboveHighThreshold = (await usedPercent()) >= imageGc.highPercent;
-    await runtime.CollectImages?.(async () => isAboveHighThreshold && (await usedPercent()) > imageGc.lowPercent);
+    const isAboveHighThreshold = (await readUsedPercent()) >= imageGc.highPercent;
+    await runtime.CollectImages?.(async () => isAboveHighThreshold && (await readUsedPercent()) > imageGc.lowPercent);
   }
 }

@@ -7,12 +7,12 @@ export function nodeLabels(
 ): Record<string, string> {
   // Label macOS nodes as linux: many manifests select `kubernetes.io/os: linux`, and their pods can still run
   // on macOS as processes. status.nodeInfo has the real system.
-  const system = os === 'darwin' ? 'linux' : os;
+  const osLabel = os === 'darwin' ? 'linux' : os;
   return {
     'kubernetes.io/hostname': name,
-    'kubernetes.io/os': system,
+    'kubernetes.io/os': osLabel,
     'kubernetes.io/arch': architecture,
-    'beta.kubernetes.io/os': system,
+    'beta.kubernetes.io/os': osLabel,
     'beta.kubernetes.io/arch': architecture,
   };
 }

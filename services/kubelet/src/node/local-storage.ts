@@ -8,11 +8,11 @@ const checkIntervalMs = 10_000;
 
 /** The bytes that a pod uses on the node's disk. */
 export interface LocalStorageUsage {
-  readonly volumes: ReadonlyMap<string, number>;
+  readonly bytesByVolume: ReadonlyMap<string, number>;
   /** Logs and other files in the container's folder. */
   readonly bytesByContainer: ReadonlyMap<string, number>;
   /** The size of all files of the pod. */
-  readonly total: number;
+  readonly totalBytes: number;
 }
 
 /** Reports whether the pod has any limit on local storage. Other pods need not be measured. */
@@ -31,24 +31,24 @@ export interface ExceededLimit {
  * Returns the limit that the pod exceeds, with Kubernetes' eviction message, or undefined if the pod is
  * within all limits.
  */
-export function findExceededLimit({ spec }: Pod, use: LocalStorageUsage): ExceededLimit | undefined {
+export function findExceededLimit({ spec }: Pod, usage: LocalStorageUsage): ExceededLimit | undefined {
   for (const { name, emptyDir } of spec?.volumes ?? []) {
     const limit = quantityValue(emptyDir?.sizeLimit);
-    if (limit > 0 && (use.volumes.get(name) ?? 0) > limit)
+    if (limit > 0 && (usage.bytesByVolume.get(name) ?? 0) > limit)
       return {
         signal: 'emptydirfs.limit',
         message: `Usage of EmptyDir volume "${name}" exceeds the limit "${emptyDir?.sizeLimit}". `,
       };
   }
   const podLimit = spec === undefined ? undefined : podResources(spec, 'limits')['ephemeral-storage'];
-  if (podLimit !== undefined && use.total > quantityValue(podLimit))
+  if (podLimit !== undefined && usage.totalBytes > quantityValue(podLimit))
     return {
       signal: 'ephemeralpodfs.limit',
       message: `Pod ephemeral local storage usage exceeds the total limit of containers ${podLimit}. `,
     };
   for (const { name, resources } of spec?.containers ?? []) {
     const limit = resources?.limits?.['ephemeral-storage'];
-    if (limit !== undefined && (use.bytesByContainer.get(name) ?? 0) > quantityValue(limit))
+    if (limit !== undefined && (usage.bytesByContainer.get(name) ?? 0) > quantityValue(limit))
       return {
         signal: 'ephemeralcontainerfs.limit',
         message: `Container ${name} exceeded its local ephemeral storage limit "${limit}". `,

@@ -1,4 +1,4 @@
-import { TableWatch } from '@kubelab/component';
+import { NftablesWatch } from '@kubelab/component';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
 import { ensureMasqueradeRule, type PodNetwork } from '../runtime/namespace/network/pod-network.js';
@@ -17,23 +17,23 @@ export interface MasqueradeReconcilerOptions {
  */
 export class MasqueradeReconciler {
   readonly #options: MasqueradeReconcilerOptions;
-  readonly #watch: TableWatch;
-  #writing: Promise<void> = Promise.resolve();
+  readonly #tableWatch: NftablesWatch;
+  #pendingWrite: Promise<void> = Promise.resolve();
   #retryTimer: Timer | undefined;
 
   constructor(options: MasqueradeReconcilerOptions) {
     this.#options = options;
-    this.#watch = new TableWatch(options);
+    this.#tableWatch = new NftablesWatch(options);
   }
 
   start(): void {
-    this.#writing = this.#writeRule();
+    this.#pendingWrite = this.#writeRule();
   }
 
   /** Leaves the rule in place for the pods. Resolves when any write in progress has finished. */
   async stop(): Promise<void> {
-    this.#watch.stop();
-    await this.#writing;
+    this.#tableWatch.stop();
+    await this.#pendingWrite;
     this.#retryTimer?.cancel();
   }
 
@@ -41,7 +41,7 @@ export class MasqueradeReconciler {
     const { world, log, network } = this.#options;
     try {
       const table = await ensureMasqueradeRule(world, network);
-      if (table !== undefined) this.#watch.watch(table, () => this.start());
+      if (table !== undefined) this.#tableWatch.watch(table, () => this.start());
     } catch (error) {
       log.warn({ error }, 'the rule with which pods reach other networks could not be written');
       this.#retryTimer = world.timers.setTimeout(() => this.start(), retryDelayMs);

@@ -17,19 +17,19 @@ export async function measurePressure(
   world: World,
   dependencies: {
     readonly dataDirectory: string;
-    readonly use: MachineUsage;
+    readonly usage: MachineUsage;
     readonly thresholds: readonly Threshold[];
   },
 ): Promise<PressureCondition[]> {
-  const { availableMemoryBytes, processes, processesMax } = dependencies.use;
+  const { availableMemoryBytes, processes, processesMax } = dependencies.usage;
   const thresholdBytesOf = (signal: Signal) =>
     dependencies.thresholds.find((threshold) => threshold.signal === signal)?.bytes ?? 0;
   const freeBytes = await readFreeDiskBytes(world, dependencies.dataDirectory);
-  const share = processes === undefined || processesMax === undefined ? undefined : processes / processesMax;
+  const pidRatio = processes === undefined || processesMax === undefined ? undefined : processes / processesMax;
   return [
     buildCondition('MemoryPressure', availableMemoryBytes < thresholdBytesOf('memory.available')),
     buildCondition('DiskPressure', freeBytes === undefined ? undefined : freeBytes < thresholdBytesOf('nodefs.available')),
-    buildCondition('PIDPressure', share === undefined ? undefined : share > pidRatioMax),
+    buildCondition('PIDPressure', pidRatio === undefined ? undefined : pidRatio > pidRatioMax),
   ];
 }
 

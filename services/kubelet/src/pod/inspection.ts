@@ -2,7 +2,7 @@ import { isIP, type Service } from '@kubelab/api';
 import { requireOperator } from '@kubelab/component';
 import { noBytes, type WireService } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
-import { type ProbeClient, socketProbes } from '../probes/client.js';
+import { type ProbeClient, socketProbeClient } from '../probes/client.js';
 import type { ContainerRuntime } from '../runtime/cri.js';
 
 const probeTimeoutMs = 2_000;
@@ -15,7 +15,7 @@ const probeTimeoutMs = 2_000;
 export function createInspectionService(
   {
     runtime,
-    probeClient = socketProbes,
+    probeClient = socketProbeClient,
   }: { readonly runtime: ContainerRuntime; readonly probeClient?: ProbeClient },
   serviceOf: (key: string) => Service | undefined,
 ): WireService {

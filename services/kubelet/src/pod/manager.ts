@@ -17,7 +17,7 @@ import { Allocations } from './admission/resize.js';
 import { apiWaitMs } from './api-wait.js';
 import type { Backoff } from './containers/backoff.js';
 import { ContainerManager, failureRetryMs, type PreparedPod } from './containers/containers.js';
-import { unmetRetryMs } from './containers/image-puller.js';
+import { dependencyRetryMs } from './containers/image-puller.js';
 import { toLinuxSandboxConfig } from './containers/linux-config.js';
 import { currentRoundOf } from './containers/restart-all.js';
 import { PodStopper, type PodStopperDependencies } from './containers/stop.js';
@@ -34,7 +34,7 @@ import { ServiceAccountTokens } from './sources/service-account-tokens.js';
 import { createEnvSources } from './sources/sources.js';
 import { msUntilActiveDeadline, graceMsOf, withUsedVolumes } from './spec.js';
 import { PendingOperations } from './starts.js';
-import { StatusReporter, viewsOf } from './status/report.js';
+import { StatusReporter, buildContainerViews } from './status/report.js';
 import { listRuns, type Runs } from './status/runs.js';
 import { shutdownMessages } from './status/shutdown-messages.js';
 import { isOwnWrite } from './status/written-status.js';
@@ -110,7 +110,7 @@ export class PodManager {
       pendingOperations: this.#operations,
       stopper: this.#stopper,
       reporter: this.#reporter,
-      sources: (pod, podState, sandbox) => this.#sources(pod, podState, sandbox),
+      sources: (pod, podState, sandbox) => this.#createEnvSources(pod, podState, sandbox),
     });
   }
 
@@ -152,7 +152,7 @@ export class PodManager {
     if (podState.failure?.graceMs !== undefined)
       return this.#stopFailedPod(pod, podState, sandbox, Math.min(podState.failure.graceMs, graceMsOf(pod)));
     if (untilDeadlineMs <= 0 && sandbox !== undefined) return this.#expire(pod, podState, sandbox);
-    const syncResult = await this.#syncPod(this.#allocations.take(pod), podState, sandbox);
+    const syncResult = await this.#syncPod(this.#allocations.allocate(pod), podState, sandbox);
     if (untilDeadlineMs === Number.POSITIVE_INFINITY) return syncResult;
     return { requeueAfterMs: Math.max(1, Math.min(untilDeadlineMs, syncResult?.requeueAfterMs ?? untilDeadlineMs)) };
   }
@@ -163,7 +163,7 @@ export class PodManager {
   }
 
   /** Returns why a container is not running, for clients that request its log. */
-  waitingOf(uid: string, container: string): string | undefined {
+  waitingReasonOf(uid: string, container: string): string | undefined {
     return this.#podStates.get(uid)?.containers.get(container)?.waiting?.reason;
   }
 
@@ -243,7 +243,7 @@ export class PodManager {
     this.#podStates.delete(uid);
   }
 
-  #sources(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): EnvSources {
+  #createEnvSources(pod: Pod, podState: PodSyncState, sandbox: PodSandbox): EnvSources {
     const { world, readSimulatedVolume: readVolumeFile = readVolumeText } = this.#options;
     podState.sources ??= new LastKnownSources(world.timers);
     const { knownSinceMs, mountedVolumes, sources: lastKnownSources } = podState;
@@ -297,7 +297,7 @@ export class PodManager {
       if (!(error instanceof ConfigError)) throw error;
       if (!(error instanceof VolumePending)) this.#recordEvent(pod, 'Warning', 'FailedMount', error.message);
       await this.#reporter.report(pod, podState, sandbox);
-      return { requeueAfterMs: unmetRetryMs };
+      return { requeueAfterMs: dependencyRetryMs };
     }
     const waitMs = await this.#syncContainers({ pod, podState, sandbox, volumes: volumes.directories });
     const reportDelayMs = await this.#reporter.reportWithoutBlocking(pod, podState, sandbox);
@@ -317,7 +317,7 @@ export class PodManager {
     const { pod, podState, sandbox } = preparedPod;
     const runs = await this.#applyRestartAll(preparedPod);
     let waitMs = Number.POSITIVE_INFINITY;
-    for (const action of planPod(pod, viewsOf(pod, podState, runs), sandbox.attempt))
+    for (const action of planPod(pod, buildContainerViews(pod, podState, runs), sandbox.attempt))
       if (action.do === 'complete') await this.#stopper.stopAll(pod, sandbox);
       else waitMs = Math.min(waitMs, await this.#containerManager.perform(preparedPod, action));
     return waitMs;
@@ -327,7 +327,7 @@ export class PodManager {
   async #finishContainers(preparedPod: PreparedPod): Promise<void> {
     const { pod, podState, sandbox } = preparedPod;
     const runs = await listRuns(this.#options.runtime, sandbox);
-    for (const action of planPod(pod, viewsOf(pod, podState, runs), sandbox.attempt))
+    for (const action of planPod(pod, buildContainerViews(pod, podState, runs), sandbox.attempt))
       if (action.do === 'finish') await this.#containerManager.perform(preparedPod, action);
   }
 
@@ -358,17 +358,17 @@ export class PodManager {
     // A pod that was killed because its disk was detached must not start again without the disk.
     if (isCurrent && (await csi?.areIntact(sandbox.uid)) !== false) return previousMounts;
     const isInUse = (path: string) => this.#isVolumeInUse(path, sandbox);
-    const sources = this.#sources(pod, podState, sandbox);
+    const sources = this.#createEnvSources(pod, podState, sandbox);
     const warn = (message: string) => {
       if (previousMounts === undefined) this.#recordEvent(pod, 'Warning', notEnforcedReason, message);
     };
     const directories = await (simulatedVolumes?.(pod, sources) ??
       setUpVolumes(world, pod, sandbox, sources, { isInUse, localVolumeDirectory, csi, warn }));
     const needsPeriodicSync = hasRefreshedVolumes(pod) || (await csi?.areIntact(sandbox.uid)) !== undefined;
-    const syncMs = needsPeriodicSync ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
+    const syncIntervalMs = needsPeriodicSync ? timingsOf(world).volumeSyncMs : Number.POSITIVE_INFINITY;
     // Wait at least `apiWaitMs`: a token that cannot be renewed stays overdue, which would cause a busy loop.
     const renewDelayMs = Math.max(apiWaitMs, this.#tokens.refreshInMs(sandbox.uid));
-    const dueMs = world.clock.monotonicMs() + Math.min(syncMs, renewDelayMs);
+    const dueMs = world.clock.monotonicMs() + Math.min(syncIntervalMs, renewDelayMs);
     podState.mountedVolumes = { directories, dueMs, inputs };
     return podState.mountedVolumes;
   }

@@ -19,8 +19,8 @@ export interface PodSyncState extends PodTrace {
   /** A status write that the pod's worker no longer waits for. */
   slowWrite?: StatusWrite | undefined;
   /** The last status that the kubelet wrote, as JSON. */
-  written?: string;
-  /** The pod's resourceVersion after the kubelet's last status write, whose content is `written`. */
+  writtenStatus?: string;
+  /** The pod's resourceVersion after the kubelet's last status write, whose content is `writtenStatus`. */
   writtenVersion?: string | undefined;
   /** Whether the last written status had the Ready condition set to True. */
   wroteReady?: boolean;
@@ -41,7 +41,7 @@ export interface PodSyncState extends PodTrace {
 
 export interface StatusWrite {
   readonly statusJson: string;
-  readonly startedMs: number;
+  readonly startedAtMs: number;
   readonly abortController: AbortController;
   readonly done: Promise<void>;
 }
@@ -82,7 +82,7 @@ export interface ContainerSyncState {
   /** The image volumes that are ready for the next start. */
   pulledVolumes?: readonly string[] | undefined;
   run?: ProbeRun | undefined;
-  probeTicksMs?: ProberDependencies['ticksMs'];
+  probeTicksMs?: ProberDependencies['lastAttemptTimesMs'];
   /** The resources that the container runs with (KEP-1287). */
   actuated?: Pick<ResourceRequirements, 'limits' | 'requests'>;
   /** The pod-level resources that are in effect for the container (KEP-5419). */

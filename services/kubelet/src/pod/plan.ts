@@ -42,9 +42,9 @@ export function planPod(
   const runsOf = ({ name }: Container) => views.get(name)?.runs ?? [];
   // Leave out the containers that have not started since the last RestartAllContainers action.
   const viewsInRound = new Map([...views].filter(([, { isOutdated }]) => !isOutdated));
-  const planGroup = (group: readonly Container[], valid: typeof views = viewsInRound) =>
+  const planGroup = (group: readonly Container[], validViews: typeof views = viewsInRound) =>
     group.flatMap((container) =>
-      valid.has(container.name)
+      validViews.has(container.name)
         ? planContainer(pod, container, runsOf(container))
         : planFreshStart(container, runsOf(container)),
     );

@@ -2,7 +2,7 @@
 
 import type { Container, NodeRuntimeHandler, Pod, Volume, VolumeMount } from '@kubelab/api';
 import type { Mount } from '../runtime/cri.js';
-import { ConfigError, expandVariables, variablesIn } from './sources/env.js';
+import { ConfigError, expandVariables, findVariableNames } from './sources/env.js';
 
 export function isStaticPod({ metadata }: Pick<Pod, 'metadata'>): boolean {
   return metadata.annotations?.['kubernetes.io/config.source'] === 'file';
@@ -39,14 +39,14 @@ export const isWrittenByKubelet = ({ configMap, secret, downwardAPI, projected }
  */
 export function withUsedVolumes(pod: Pod): Pod {
   const { spec } = pod;
-  const uses = containersOf(pod).flatMap(({ volumeMounts = [], volumeDevices = [], env = [] }) => [
+  const volumeReferences = containersOf(pod).flatMap(({ volumeMounts = [], volumeDevices = [], env = [] }) => [
     ...volumeMounts,
     ...volumeDevices,
     ...env.map(({ valueFrom }) => ({ name: valueFrom?.fileKeyRef?.volumeName })),
   ]);
   const volumes =
     spec?.volumes?.filter(
-      ({ name, image }) => image === undefined && uses.some((use) => use.name === name),
+      ({ name, image }) => image === undefined && volumeReferences.some((use) => use.name === name),
     ) ?? [];
   const usesAllVolumes = spec === undefined || volumes.length === (spec.volumes?.length ?? 0);
   return usesAllVolumes ? pod : { ...pod, spec: { ...spec, volumes } };
@@ -107,7 +107,7 @@ function subPathOf(
 ): string {
   // Reject unset variables. With an empty value, a subPathExpr such as `logs/$(POD_NAME)` would mount `logs`,
   // which holds the files of other pods.
-  const missingVariables = variablesIn(subPathExpr).filter(
+  const missingVariables = findVariableNames(subPathExpr).filter(
     (variable) => !Object.hasOwn(envs, variable) || envs[variable] === '',
   );
   if (missingVariables.length > 0) throw new ConfigError(`missing value for ${missingVariables.join(', ')}`);

@@ -56,7 +56,7 @@ export interface PodSyncLoopOptions
   readonly isShuttingDown?: () => boolean;
   readonly metrics?: KubeletMetrics;
   /** Called with the ids of the containers that have started since the last check. */
-  readonly started?: (ids: readonly string[]) => void;
+  readonly onContainersStarted?: (ids: readonly string[]) => void;
   /** See PodManagerOptions. */
   readonly runtimeHandlers?: readonly NodeRuntimeHandler[];
   readonly localVolumeDirectory?: string | undefined;
@@ -138,13 +138,13 @@ export class PodSyncLoop {
   }
 
   /** Queues the pod `namespace/name` for reconciliation. */
-  wake(key: string): void {
+  enqueue(key: string): void {
     this.#queue.add(key);
   }
 
   start(): void {
     const { world, log, runtime, tracer } = this.#options;
-    const traced = tracer === undefined ? {} : { tracer };
+    const tracerOption = tracer === undefined ? {} : { tracer };
     this.#podInformer.start();
     this.#serviceInformer.start();
     this.#staticPods.start();
@@ -156,13 +156,13 @@ export class PodSyncLoop {
     // Static pods do not wait for them.
     const reconcile: Reconcile = async (key, context) => {
       if (!this.synced && !this.#staticPods.has(key)) return { requeueAfterMs: unsyncedRetryMs };
-      const startedMs = world.clock.monotonicMs();
+      const startedAtMs = world.clock.monotonicMs();
       const result = await this.manager.reconcile(key, context);
-      const seconds = (world.clock.monotonicMs() - startedMs) / 1000;
+      const seconds = (world.clock.monotonicMs() - startedAtMs) / 1000;
       this.#options.metrics?.podWorkerDuration.observe({ operation_type: 'sync' }, seconds);
       return result;
     };
-    void runWorkers(this.#queue, reconcile, { workers, log, name: 'kubelet', ...traced });
+    void runWorkers(this.#queue, reconcile, { workers, log, name: 'kubelet', ...tracerOption });
     if (!world.isStrict)
       runtime.GetContainerEvents(({ namespace, name }) => this.#queue.add(`${namespace}/${name}`));
     this.#timer = world.timers.setInterval(() => void this.#relist(), relistIntervalMs);
@@ -186,7 +186,7 @@ export class PodSyncLoop {
     if (this.#isRelisting) return;
     this.#isRelisting = true;
     const { runtime, log, world, metrics } = this.#options;
-    const startedMs = world.clock.monotonicMs();
+    const startedAtMs = world.clock.monotonicMs();
     try {
       const sandboxes = await runtime.ListPodSandbox();
       const podKeysBySandbox = new Map(sandboxes.map(({ id, namespace, name }) => [id, `${namespace}/${name}`]));
@@ -201,10 +201,10 @@ export class PodSyncLoop {
       const newlyRunningEntries = [...currentStates].filter(
         ([id, state]) => state === 'CONTAINER_RUNNING' && this.#containerStates.get(id) !== state,
       );
-      if (newlyRunningEntries.length > 0) this.#options.started?.(newlyRunningEntries.map(([id]) => id));
+      if (newlyRunningEntries.length > 0) this.#options.onContainersStarted?.(newlyRunningEntries.map(([id]) => id));
       this.#containerStates = currentStates;
       this.#hasRelisted = true;
-      metrics?.relistDuration.observe({}, (world.clock.monotonicMs() - startedMs) / 1000);
+      metrics?.relistDuration.observe({}, (world.clock.monotonicMs() - startedAtMs) / 1000);
       await this.#nodeLogs?.update(this.pods(), sandboxes, containers);
     } catch (error) {
       log.error({ error }, 'the check of the containers failed; will retry');
@@ -219,10 +219,10 @@ export class PodSyncLoop {
     const phase = pod.status?.phase ?? 'Pending';
     const nowMs = this.#options.world.clock.monotonicMs();
     if (oldPod === undefined && phase === 'Pending') this.#firstSeenAtMs.set(uid, nowMs);
-    const seenMs = this.#firstSeenAtMs.get(uid);
-    if (phase === 'Pending' || seenMs === undefined) return;
+    const firstSeenAtMs = this.#firstSeenAtMs.get(uid);
+    if (phase === 'Pending' || firstSeenAtMs === undefined) return;
     this.#firstSeenAtMs.delete(uid);
-    if (phase === 'Running') this.#options.metrics?.podStartDuration.observe({}, (nowMs - seenMs) / 1000);
+    if (phase === 'Running') this.#options.metrics?.podStartDuration.observe({}, (nowMs - firstSeenAtMs) / 1000);
   }
 
   /**
@@ -240,12 +240,12 @@ export class PodSyncLoop {
       const spec = this.#podInformer.list().find(({ metadata }) => metadata.uid === podSandboxId)?.spec;
       const isListedIn = (list: readonly { readonly name: string }[] | undefined) =>
         (list ?? []).some((container) => container.name === name);
-      const type = isListedIn(spec?.initContainers)
+      const containerType = isListedIn(spec?.initContainers)
         ? 'init_container'
         : isListedIn(spec?.ephemeralContainers)
           ? 'ephemeral_container'
           : 'container';
-      metrics.startedContainers.add({ container_type: type });
+      metrics.startedContainers.add({ container_type: containerType });
       if (!startedPodUids.has(podSandboxId)) metrics.startedPods.add({});
       startedPodUids.add(podSandboxId);
     }

@@ -12,4 +12,4 @@ export interface ProbeClient {
   grpc(target: Address & { readonly service: string }, timeoutMs: number): Promise<ProbeResult>;
 }
 
-export const socketProbes: ProbeClient = { http: httpProbe, tcp: tcpProbe, grpc: grpcProbe };
+export const socketProbeClient: ProbeClient = { http: httpProbe, tcp: tcpProbe, grpc: grpcProbe };

@@ -3,7 +3,7 @@ import type { Probe } from '@kubelab/api';
 /** Applies a probe's successThreshold and failureThreshold by counting consecutive results. */
 export class ProbeCounter {
   readonly #probe: Probe;
-  #streak = 0;
+  #consecutiveCount = 0;
   #lastResult: boolean | undefined;
   /** Whether the probe is passing. Undefined until a threshold is first reached. */
   verdict: boolean | undefined;
@@ -13,10 +13,10 @@ export class ProbeCounter {
     this.#probe = probe;
   }
 
-  take(succeeded: boolean): void {
-    this.#streak = this.#lastResult === succeeded ? this.#streak + 1 : 1;
+  record(succeeded: boolean): void {
+    this.#consecutiveCount = this.#lastResult === succeeded ? this.#consecutiveCount + 1 : 1;
     this.#lastResult = succeeded;
     const threshold = succeeded ? (this.#probe.successThreshold ?? 1) : (this.#probe.failureThreshold ?? 3);
-    if (this.#streak >= threshold) this.verdict = succeeded;
+    if (this.#consecutiveCount >= threshold) this.verdict = succeeded;
   }
 }

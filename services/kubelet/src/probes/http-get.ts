@@ -1,5 +1,5 @@
 import type { Container, HTTPGetAction } from '@kubelab/api';
-import { type ProbeClient, socketProbes } from './client.js';
+import { type ProbeClient, socketProbeClient } from './client.js';
 import { resolveContainerPort } from './container.js';
 import type { ProbeResult } from './probe.adapter.js';
 
@@ -8,7 +8,7 @@ export function httpGetOnce(
   { scheme, host, port, path = '/', httpHeaders = [] }: HTTPGetAction,
   options: { readonly container: Container; readonly podIp: string; readonly userAgent: string },
   timeoutMs: number,
-  client: ProbeClient = socketProbes,
+  client: ProbeClient = socketProbeClient,
 ): Promise<ProbeResult> {
   const probeHeaders = Object.fromEntries(httpHeaders.map(({ name, value }) => [name, value]));
   const target = {

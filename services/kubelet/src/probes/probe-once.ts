@@ -1,7 +1,7 @@
 import { minorOf, type Probe, type Versioned } from '@kubelab/api';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ContainerRuntime } from '../runtime/cri.js';
-import { type ProbeClient, socketProbes } from './client.js';
+import { type ProbeClient, socketProbeClient } from './client.js';
 import { type HookTarget, resolveContainerPort } from './container.js';
 import { httpGetOnce } from './http-get.js';
 import type { ProbeResult } from './probe.adapter.js';
@@ -12,7 +12,7 @@ export async function probeOnce(
   runtime: ContainerRuntime,
   probe: Probe,
   { container, containerId, podIp }: HookTarget,
-  client: ProbeClient = socketProbes,
+  client: ProbeClient = socketProbeClient,
 ): Promise<ProbeResult> {
   const timeoutMs = (probe.timeoutSeconds ?? 1) * 1000;
   const { httpGet, tcpSocket, exec, grpc } = probe;

@@ -82,8 +82,8 @@ async function getWithRedirects(target: HttpTarget, signal: AbortSignal): Promis
       }
       if (redirectCount + 1 === redirectsMax) return failureResult(requestUrl, `stopped after ${redirectsMax} redirects`);
       [url, path] = [redirectUrl, `${redirectUrl.pathname}${redirectUrl.search}`];
-    } catch (thrown) {
-      const error = thrown instanceof Error ? thrown : new Error(String(thrown));
+    } catch (thrownValue) {
+      const error = thrownValue instanceof Error ? thrownValue : new Error(String(thrownValue));
       const reason = signal.aborted
         ? 'context deadline exceeded'
         : dialErrorText({ host: target.host, port }, error);

@@ -57,8 +57,8 @@ export interface ProberDependencies {
   readonly runtime: ContainerRuntime;
   readonly probeClient?: ProbeClient;
   /** The monotonic time of each probe's last attempt, in any run of the container. */
-  readonly ticksMs: Map<ProbeKind, number>;
-  readonly unhealthy: (message: string) => void;
+  readonly lastAttemptTimesMs: Map<ProbeKind, number>;
+  readonly onFailure: (message: string) => void;
   /**
    * Starts a span for an attempt of a probe that is not passing. The span ends only if the verdict changes.
    */
@@ -92,9 +92,9 @@ export function runProbes(dependencies: ProberDependencies, target: HookTarget, 
     if (kind !== 'readiness' && state.counter.verdict === false) return { failed: kind, probe };
     if (!state.busy && state.dueMs <= nowMs) {
       state.busy = true;
-      dependencies.ticksMs.set(kind, nowMs);
+      dependencies.lastAttemptTimesMs.set(kind, nowMs);
       state.dueMs = nowMs + (state.earlyDelaysMs?.shift() ?? periodMsOf(probe));
-      void tryProbe(dependencies, kind, probe, target, state);
+      void runProbeAttempt(dependencies, kind, probe, target, state);
     }
     waitMs = Math.min(waitMs, Math.max(checkMinMs, state.dueMs - nowMs));
   }
@@ -104,13 +104,13 @@ export function runProbes(dependencies: ProberDependencies, target: HookTarget, 
 const periodMsOf = (probe: Probe): number => (probe.periodSeconds ?? 10) * 1000;
 
 function createProbeState(
-  { world, ticksMs }: ProberDependencies,
+  { world, lastAttemptTimesMs }: ProberDependencies,
   kind: ProbeKind,
   probe: Probe,
   nowMs: number,
 ): ProbeState {
-  const sinceTickMs = nowMs - (ticksMs.get(kind) ?? nowMs);
-  const [firstDelayMs = 0, ...earlyDelaysMs] = firstDelaysMs(world, kind, probe, sinceTickMs);
+  const sinceLastAttemptMs = nowMs - (lastAttemptTimesMs.get(kind) ?? nowMs);
+  const [firstDelayMs = 0, ...earlyDelaysMs] = firstDelaysMs(world, kind, probe, sinceLastAttemptMs);
   return { counter: new ProbeCounter(probe), dueMs: nowMs + firstDelayMs, earlyDelaysMs, busy: false };
 }
 
@@ -118,15 +118,15 @@ function firstDelaysMs(
   { isStrict }: World,
   kind: ProbeKind,
   probe: Probe,
-  sinceTickMs: number,
+  sinceLastAttemptMs: number,
 ): readonly number[] {
   const initialDelayMs = (probe.initialDelaySeconds ?? 0) * 1000;
   if (!isStrict) return [initialDelayMs];
   if (kind === 'readiness' && initialDelayMs === 0) return earlyReadinessDelaysMs;
   // Kubernetes' ticker starts before the first container, and continues across restarts. It skips the ticks
   // within the initial delay, and those before the relist that finds the new container.
-  const ticks = Math.ceil((sinceTickMs + Math.max(initialDelayMs, relistDelayMs)) / periodMsOf(probe));
-  return [ticks * periodMsOf(probe) - sinceTickMs];
+  const tickCount = Math.ceil((sinceLastAttemptMs + Math.max(initialDelayMs, relistDelayMs)) / periodMsOf(probe));
+  return [tickCount * periodMsOf(probe) - sinceLastAttemptMs];
 }
 
 /**
@@ -149,7 +149,7 @@ async function probeUntilListening(
   }
 }
 
-async function tryProbe(
+async function runProbeAttempt(
   dependencies: ProberDependencies,
   kind: ProbeKind,
   probe: Probe,
@@ -157,14 +157,14 @@ async function tryProbe(
   state: ProbeState,
 ): Promise<void> {
   const span = state.counter.verdict === true ? undefined : dependencies.span?.();
-  const startedMs = dependencies.world.clock.monotonicMs();
+  const startedAtMs = dependencies.world.clock.monotonicMs();
   const result = await probeUntilListening(dependencies, probe, target, state);
-  if (result.ok) state.passedMs = startedMs;
+  if (result.ok) state.passedMs = startedAtMs;
   state.busy = false;
   const previousVerdict = state.counter.verdict;
-  state.counter.take(result.ok);
-  const title = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;
-  if (!result.ok) dependencies.unhealthy(`${title} probe failed: ${result.output}`);
+  state.counter.record(result.ok);
+  const capitalizedKind = `${kind.charAt(0).toUpperCase()}${kind.slice(1)}`;
+  if (!result.ok) dependencies.onFailure(`${capitalizedKind} probe failed: ${result.output}`);
   if (state.counter.verdict === previousVerdict) return;
   span?.rename(`probe ${kind}`);
   span?.set('k8s.container.ready', result.ok);

@@ -8,7 +8,7 @@ export class ContainerEvents {
   readonly #runningIds = new Set<string>();
   #onExit: (containerId: string) => void = () => {};
 
-  started(containerId: string, shim: ChildProcess): void {
+  track(containerId: string, shim: ChildProcess): void {
     this.#runningIds.add(containerId);
     void shim.exited.then(() => {
       this.#runningIds.delete(containerId);

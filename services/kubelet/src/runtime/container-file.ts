@@ -44,7 +44,7 @@ export function containerDirectory(podsDirectory: string, containerId: string): 
   return `${podsDirectory}/${uid}/containers/${nameAndAttempt.join('_')}`;
 }
 
-export function statusOf(id: string, file: ContainerFile, directory: string): ContainerStatus {
+export function toContainerStatus(id: string, file: ContainerFile, directory: string): ContainerStatus {
   const { config, podSandboxId, createdAtMs, startedAtMs, finishedAtMs, exitCode } = file;
   const stateBeforeExit = startedAtMs === 0 ? 'CONTAINER_CREATED' : 'CONTAINER_RUNNING';
   return {

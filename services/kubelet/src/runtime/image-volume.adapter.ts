@@ -17,9 +17,9 @@ export async function resolveImageVolumeFolder(
   image: Image | undefined,
 ): Promise<string> {
   if (image === undefined) throw mountError(reference, 'the image is gone');
-  const top = image.rootfs ?? image.folder;
-  if (top === undefined) throw mountError(reference, 'this node has only a stand-in for it, without its files');
-  const resolvedPath = await hostPathInRoot(await realpath(top), Buffer.from(subPath).toString('latin1'));
+  const imageRoot = image.rootfs ?? image.folder;
+  if (imageRoot === undefined) throw mountError(reference, 'this node has only a stand-in for it, without its files');
+  const resolvedPath = await hostPathInRoot(await realpath(imageRoot), Buffer.from(subPath).toString('latin1'));
   const isFolder = resolvedPath && isUtf8(resolvedPath) && (await lstat(resolvedPath).catch(() => undefined))?.isDirectory();
   if (!isFolder) throw mountError(reference, `the subPath "${subPath}" is not a folder of the image`);
   return resolvedPath.toString();

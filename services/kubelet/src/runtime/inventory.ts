@@ -4,7 +4,7 @@ import {
   containerDirectory,
   interruptedFile,
   startErrorExitCode,
-  statusOf,
+  toContainerStatus,
 } from './container-file.js';
 import { type ContainerConfig, type ContainerStatus, type PodSandbox, RuntimeError } from './cri.js';
 import { isLogWriterAlive, type LogWriterProcess } from './log-writer.js';
@@ -13,7 +13,7 @@ import { readRecord, writeRecord } from './process/files.js';
 import { hasUserNamespace, readSandbox, writeSandbox } from './sandbox-record.js';
 
 /** State that is shared when a node has several container runtimes. */
-export interface SharedNode {
+export interface SharedNodeState {
   readonly addresses: PodAddresses;
   readonly logWriter: LogWriterProcess;
   /** Whether a sandbox of the data directory belongs to this runtime. */
@@ -31,7 +31,7 @@ export interface InventoryOptions {
   readonly dataDirectory: string;
   readonly podCidr: string;
   /** Omitted if the node has a single runtime, to which all sandboxes belong. */
-  readonly shared?: SharedNode | undefined;
+  readonly shared?: SharedNodeState | undefined;
 }
 
 /**
@@ -121,7 +121,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
   }
 
   /** Throws RuntimeError. */
-  sandbox(id: string): Sandbox {
+  requireSandbox(id: string): Sandbox {
     const sandbox = this.#sandboxes.get(id);
     if (sandbox === undefined) throw new RuntimeError(`sandbox "${id}" not found`);
     return sandbox;
@@ -176,7 +176,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
     const { world } = this.#options;
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     await world.disk.makeDirectory(this.containerDirectory(id));
-    await this.save(id, {
+    await this.saveContainer(id, {
       config,
       podSandboxId,
       createdAtMs: world.clock.nowMs(),
@@ -208,7 +208,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
     return [...this.#containers].filter(([, file]) => file.startedAtMs > 0 && file.exitCode === undefined);
   }
 
-  async save(id: string, file: ContainerFile): Promise<void> {
+  async saveContainer(id: string, file: ContainerFile): Promise<void> {
     this.#containers.set(id, file);
     await writeRecord(this.#options.world, `${this.containerDirectory(id)}/container.json`, file);
   }
@@ -218,13 +218,13 @@ export class Inventory<Sandbox extends StoredSandbox> {
    * containerd, so the pod's restartPolicy applies. Errors with a reason other than RunContainerError are
    * configuration errors, which leave the container waiting. Rejects with the error of `start`.
    */
-  async starting(id: string, start: () => Promise<void>): Promise<void> {
+  async runStart(id: string, start: () => Promise<void>): Promise<void> {
     try {
       await start();
     } catch (error) {
       if (error instanceof RuntimeError && error.reason === 'RunContainerError') {
         const exitFields = { exitCode: startErrorExitCode, finishedAtMs: this.#options.world.clock.nowMs() };
-        await this.save(id, { ...this.requireContainer(id), ...exitFields, startError: error.message });
+        await this.saveContainer(id, { ...this.requireContainer(id), ...exitFields, startError: error.message });
       }
       throw error;
     }
@@ -237,7 +237,7 @@ export class Inventory<Sandbox extends StoredSandbox> {
 
   async status(id: string): Promise<ContainerStatus | undefined> {
     const containerFile = this.#containers.get(id);
-    return containerFile && statusOf(id, await this.#observeExit(id, containerFile), this.containerDirectory(id));
+    return containerFile && toContainerStatus(id, await this.#observeExit(id, containerFile), this.containerDirectory(id));
   }
 
   /** Returns the status of the containers of one sandbox, or of all. */

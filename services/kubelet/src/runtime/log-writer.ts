@@ -9,7 +9,7 @@ const searchPath = '/usr/local/bin:/usr/bin:/bin';
 const toolTimeoutMs = 10_000;
 /** Shrinks V8's young generation to save memory. The log writer only passes data through. */
 const nodeFlags = ['--max-semi-space-size=1'];
-const startWaitMs = 2_000;
+const startTimeoutMs = 2_000;
 const startPollMs = 10;
 const drainTimeoutMs = 1_000;
 const drainPollMs = 2;
@@ -27,7 +27,7 @@ export class LogWriterProcess {
   readonly #dataDirectory: string;
   readonly #nodePath: string;
   #writer: ProcessReference | undefined;
-  #starting: Promise<void> | undefined;
+  #pendingStart: Promise<void> | undefined;
 
   constructor(options: {
     readonly world: World;
@@ -51,10 +51,10 @@ export class LogWriterProcess {
    * still in the pipes is not lost.
    */
   ensureRunning(): Promise<void> {
-    this.#starting ??= this.#startIfNeeded().finally(() => {
-      this.#starting = undefined;
+    this.#pendingStart ??= this.#startIfNeeded().finally(() => {
+      this.#pendingStart = undefined;
     });
-    return this.#starting;
+    return this.#pendingStart;
   }
 
   async #startIfNeeded(): Promise<void> {
@@ -98,7 +98,7 @@ export async function stopLogWriter(world: World, dataDirectory: string): Promis
 
 /** Waits for the log's folder. The first container of a node may write output before the log writer runs. */
 export async function waitForLogStart({ disk, clock, timers }: World, logPath: string): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + startWaitMs;
+  const deadlineMs = clock.monotonicMs() + startTimeoutMs;
   while (!(await disk.exists(logPath)) && clock.monotonicMs() < deadlineMs) await timers.sleep(startPollMs);
 }
 

@@ -28,8 +28,8 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
 ): Promise<void> {
   const limitOf = ({ config }: ContainerFile) => config.linux?.resources.memoryLimitInBytes ?? 0;
   const limitedContainers = inventory.runningContainers().filter(([, file]) => limitOf(file) > 0);
-  const table = limitedContainers.length === 0 ? undefined : await readProcessTable();
-  if (table === undefined) return;
+  const allProcesses = limitedContainers.length === 0 ? undefined : await readProcessTable();
+  if (allProcesses === undefined) return;
   const killLargestIfOverLimit = async (group: readonly MemoryUsage[], limitBytes: number) => {
     const [largestContainer] = group.toSorted((a, b) => b.bytes - a.bytes);
     if (largestContainer === undefined || group.reduce((sum, { bytes }) => sum + bytes, 0) <= limitBytes) return false;
@@ -37,13 +37,13 @@ export async function killOverMemoryLimit<Sandbox extends PodSandbox>(
     if ((await readProportionalAnonymousBytes(group.flatMap(({ pids }) => pids))) <= limitBytes) return false;
     const currentFile = inventory.findContainer(largestContainer.id);
     if (currentFile === undefined || currentFile.exitCode !== undefined) return true;
-    await inventory.save(largestContainer.id, { ...currentFile, oomKilled: true });
+    await inventory.saveContainer(largestContainer.id, { ...currentFile, oomKilled: true });
     await kill(largestContainer.id, currentFile);
     return true;
   };
   const usageByPod = new Map<string, { readonly limitBytes: number; readonly containerUsages: readonly MemoryUsage[] }>();
   for (const [id, file] of limitedContainers) {
-    const pids = processTreeOf(table, await findRootPids(id, file)).map(({ pid }) => pid);
+    const pids = processTreeOf(allProcesses, await findRootPids(id, file)).map(({ pid }) => pid);
     const usage = { id, pids, bytes: await readAnonymousBytes(pids) };
     const wasKilled = await killLargestIfOverLimit([usage], limitOf(file));
     const limitBytes = file.config.linux?.podResources?.memoryLimitInBytes ?? 0;

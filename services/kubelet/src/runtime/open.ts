@@ -114,9 +114,9 @@ export async function openRuntime(options: RuntimeOptions): Promise<OpenRuntime>
       conditions: [],
     };
   }
-  const { runtime, unlimited, ociRuntime } = await openBothRuntimes(options);
+  const { runtime, unenforcedLimits, ociRuntime } = await openBothRuntimes(options);
   const conditions = [
-    buildLimitsCondition(unlimited, options.log),
+    buildLimitsCondition(unenforcedLimits, options.log),
     buildPolicyCondition(await findPacketFilterProblem(options.world), options.log),
   ];
   const features = {
@@ -163,7 +163,7 @@ function openProcessRuntime(
  */
 async function openBothRuntimes(
   options: RuntimeOptions,
-): Promise<{ readonly runtime: RuntimeByHandler } & Pick<NamespaceRuntime, 'unlimited' | 'ociRuntime'>> {
+): Promise<{ readonly runtime: RuntimeByHandler } & Pick<NamespaceRuntime, 'unenforcedLimits' | 'ociRuntime'>> {
   const { architecture, nodePath } = options.machine;
   const { dataDirectory, podCidr, registries, imageStore = `${dataDirectory}/images` } = options;
   const sharedState = { addresses: new PodAddresses(podCidr), logWriter: new LogWriterProcess({ ...options, nodePath }) };
@@ -189,8 +189,8 @@ async function openBothRuntimes(
     [defaultHandler, namespaceRuntime],
     ['process', processRuntime],
   ]);
-  const { unlimited, ociRuntime } = namespaceRuntime;
-  return { runtime: await RuntimeByHandler.open(handlers), unlimited, ociRuntime };
+  const { unenforcedLimits, ociRuntime } = namespaceRuntime;
+  return { runtime: await RuntimeByHandler.open(handlers), unenforcedLimits, ociRuntime };
 }
 
 /** Reports whether NetworkPolicies apply to connections between pods. kube-proxy reads it. */
@@ -213,19 +213,19 @@ function buildPolicyCondition(problem: string | undefined, log: Logger): Runtime
 }
 
 /** Reports in `kubectl describe node` whether this node enforces containers' limits. */
-function buildLimitsCondition(unlimited: string | undefined, log: Logger): RuntimeCondition {
-  if (unlimited === undefined)
+function buildLimitsCondition(unenforcedLimits: string | undefined, log: Logger): RuntimeCondition {
+  if (unenforcedLimits === undefined)
     return {
       type: 'ResourceLimits',
       status: 'True',
       reason: 'CgroupsWritable',
       message: 'CPU, memory and PID limits are enforced',
     };
-  log.warn({ unlimited }, 'some container limits are not enforced on this node');
+  log.warn({ unlimited: unenforcedLimits }, 'some container limits are not enforced on this node');
   return {
     type: 'ResourceLimits',
     status: 'False',
     reason: 'CgroupsNotWritable',
-    message: `some container limits are not enforced: ${unlimited}`,
+    message: `some container limits are not enforced: ${unenforcedLimits}`,
   };
 }

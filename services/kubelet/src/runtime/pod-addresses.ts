@@ -21,8 +21,8 @@ export class PodAddresses {
    * RuntimeError if the range is exhausted.
    */
   nextFreeAddress(): string {
-    const used = new Set(this.#usedAddressSources.flatMap((listUsedAddresses) => listUsedAddresses()));
-    const index = nextFreeAddressIndex(this.#podCidr, used, this.#lastIndex);
+    const usedAddresses = new Set(this.#usedAddressSources.flatMap((listUsedAddresses) => listUsedAddresses()));
+    const index = nextFreeAddressIndex(this.#podCidr, usedAddresses, this.#lastIndex);
     const address = index === undefined ? undefined : addressAt(this.#podCidr, index);
     if (index === undefined || address === undefined)
       throw new RuntimeError(`no IP addresses available in range set: ${this.#podCidr}`);

@@ -7,7 +7,7 @@ import { readText } from './process/files.js';
  * here. kubeadm uses this file, too.
  */
 const systemdResolvConfPath = '/run/systemd/resolve/resolv.conf';
-const stubAddress = /^\s*nameserver\s+127\.0\.0\.53\s*$/m;
+const stubResolverPattern = /^\s*nameserver\s+127\.0\.0\.53\s*$/m;
 
 /**
  * Reads the resolv.conf that pods of this machine can use. A pod with a network of its own cannot reach the
@@ -15,7 +15,7 @@ const stubAddress = /^\s*nameserver\s+127\.0\.0\.53\s*$/m;
  */
 export async function readResolvConf(world: World, path: string): Promise<string> {
   const text = (await readText(world, path)) ?? '';
-  return stubAddress.test(text) ? ((await readText(world, systemdResolvConfPath)) ?? text) : text;
+  return stubResolverPattern.test(text) ? ((await readText(world, systemdResolvConfPath)) ?? text) : text;
 }
 
 export function formatResolvConf({ servers, searches, options }: DnsConfig): string {

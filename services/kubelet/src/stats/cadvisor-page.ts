@@ -145,20 +145,20 @@ function formatContainerMetrics(metrics: CadvisorMetrics): string[] {
 
 function formatNetworkMetrics(networks: readonly CadvisorNetwork[]): string[] {
   const interfaces = networks.flatMap(({ id, namespace, pod, interfaces }) =>
-    interfaces.map((use) => ({
-      use,
-      labels: { container: '', id: `/${id}`, image: '', interface: use.name, name: id, namespace, pod },
+    interfaces.map((interfaceStats) => ({
+      interfaceStats,
+      labels: { container: '', id: `/${id}`, image: '', interface: interfaceStats.name, name: id, namespace, pod },
     })),
   );
-  const trafficMetrics = (directionName: string, side: 'received' | 'sent') =>
+  const formatTrafficMetrics = (directionName: string, side: 'received' | 'sent') =>
     trafficSeries.flatMap(([name, value]) =>
       formatMetric(
         `container_network_${directionName}_${name}_total`,
         `Number of ${name.replace('_', ' ')} among the ${side} traffic.`,
-        interfaces.flatMap(({ use, labels }) => sampleIfDefined(labels, use[side][value])),
+        interfaces.flatMap(({ interfaceStats, labels }) => sampleIfDefined(labels, interfaceStats[side][value])),
       ),
     );
-  return [...trafficMetrics('receive', 'received'), ...trafficMetrics('transmit', 'sent')];
+  return [...formatTrafficMetrics('receive', 'received'), ...formatTrafficMetrics('transmit', 'sent')];
 }
 
 function formatMachineMetrics({

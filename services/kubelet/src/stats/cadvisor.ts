@@ -49,14 +49,14 @@ export class Cadvisor {
     await this.#measureFolders(runningContainers);
     const statuses = new Map(runningContainers.map((status) => [status.id, status]));
     const stats = await runtime.ListContainerStats({ withDetails: true });
-    const containers = stats.flatMap(({ details, ...use }): CadvisorContainer[] => {
-      const [pod, status] = [pods.get(use.podSandboxId), statuses.get(use.id)];
+    const containers = stats.flatMap(({ details, ...usage }): CadvisorContainer[] => {
+      const [pod, status] = [pods.get(usage.podSandboxId), statuses.get(usage.id)];
       if (pod === undefined || status === undefined) return [];
       const { image, startedAtMs } = status;
-      const folderBytes = this.#folderSizes.get(use.id)?.bytes;
+      const folderBytes = this.#folderSizes.get(usage.id)?.bytes;
       const diskBytes =
         folderBytes === undefined ? undefined : folderBytes + (details?.writableLayerBytes ?? 0);
-      return [{ namespace: pod.namespace, pod: pod.name, image, startedAtMs, diskBytes, ...use, ...details }];
+      return [{ namespace: pod.namespace, pod: pod.name, image, startedAtMs, diskBytes, ...usage, ...details }];
     });
     const traffic = await this.#readPodTraffic();
     const networks = (traffic ?? []).flatMap(({ podSandboxId: id, interfaces }): CadvisorNetwork[] => {

@@ -126,14 +126,14 @@ export class StatsCollector {
   #updateCpuRate(id: string, cpuNanoSeconds: number): number | undefined {
     const nowMs = this.#dependencies.world.clock.monotonicMs();
     const previousSample = this.#cpuSamples.get(id);
-    const tookMs = nowMs - (previousSample?.atMs ?? nowMs);
-    if (previousSample !== undefined && tookMs < windowMinMs) return previousSample.cpuNanoCores;
+    const elapsedMs = nowMs - (previousSample?.atMs ?? nowMs);
+    if (previousSample !== undefined && elapsedMs < windowMinMs) return previousSample.cpuNanoCores;
     // The difference may be negative: the CPU time of an exited process is lost unless its parent waited for
     // it.
     const cpuNanoCores =
       previousSample === undefined
         ? undefined
-        : Math.max(0, Math.round(((cpuNanoSeconds - previousSample.cpuNanoSeconds) * 1000) / tookMs));
+        : Math.max(0, Math.round(((cpuNanoSeconds - previousSample.cpuNanoSeconds) * 1000) / elapsedMs));
     this.#cpuSamples.set(id, { atMs: nowMs, cpuNanoSeconds, cpuNanoCores });
     return cpuNanoCores;
   }

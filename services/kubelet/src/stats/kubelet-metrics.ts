@@ -40,7 +40,7 @@ export class KubeletMetrics {
   readonly evictions: Counter = this.#metrics.counter('kubelet_evictions', 'Number of evicted pods.', [
     'eviction_signal',
   ]);
-  readonly shutdownStart: Counter = this.#metrics.gauge(
+  readonly shutdownStartTime: Counter = this.#metrics.gauge(
     'kubelet_graceful_shutdown_start_time_seconds',
     'Start time of the last graceful shutdown.',
   );

@@ -15,7 +15,7 @@ export interface NodeStats {
   /** Returns the body of `/metrics/cadvisor`. */
   cadvisorText(): Promise<string>;
   /** Measures newly started containers at once, so that even short-lived containers get a sample. */
-  started(ids: readonly string[]): void;
+  onContainersStarted(ids: readonly string[]): void;
   start(): void;
   stop(): void;
 }
@@ -34,11 +34,11 @@ export function createNodeStats(
   const { telemetry, nodeName, dataDirectory, network, nodeIp } = config;
   const { log, journal, tracer } = telemetry;
   const nodeInterface = network === 'interface' ? createInterfaceStatsReader(nodeIp) : undefined;
-  const shared = { ...dependencies, log, journal, nodeName, dataDirectory, nodeInterface };
-  const collector = new StatsCollector(shared);
-  const sampler = new UsageSampler(shared);
-  const cadvisor = new Cadvisor(shared);
-  const sockets = new SocketSampler({
+  const commonDependencies = { ...dependencies, log, journal, nodeName, dataDirectory, nodeInterface };
+  const collector = new StatsCollector(commonDependencies);
+  const usageSampler = new UsageSampler(commonDependencies);
+  const cadvisor = new Cadvisor(commonDependencies);
+  const socketSampler = new SocketSampler({
     timers: dependencies.world.timers,
     runtime: dependencies.runtime,
     telemetry,
@@ -47,16 +47,16 @@ export function createNodeStats(
   return {
     snapshot: () => collector.snapshot(),
     cadvisorText: () => cadvisor.scrape(),
-    started: (ids) => void sampler.started(ids),
+    onContainersStarted: (ids) => void usageSampler.onContainersStarted(ids),
     start: () => {
-      sockets.start();
+      socketSampler.start();
       collector.start(
         () => tracer.nowMs(),
-        (timeMs, snapshot) => sampler.recordSnapshot(timeMs, snapshot),
+        (timeMs, snapshot) => usageSampler.recordSnapshot(timeMs, snapshot),
       );
     },
     stop: () => {
-      sockets.stop();
+      socketSampler.stop();
       collector.stop();
     },
   };

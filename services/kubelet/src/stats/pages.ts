@@ -7,7 +7,7 @@ import { nodeUsage, type StatsSnapshot, totalUsage, type Usage } from './snapsho
  * Returns the response of `/stats/summary` (k8s.io/kubelet stats/v1alpha1). Fields that are not measured are
  * absent.
  */
-export function statsSummary(snapshot: StatsSnapshot): object {
+export function buildStatsSummary(snapshot: StatsSnapshot): object {
   const { nodeName, machine, kubelet, pods, timeMs } = snapshot;
   const time = timestamp(timeMs);
   const cpuStatsOf = ({ cpuNanoCores, cpuNanoSeconds }: Usage) => ({
@@ -21,9 +21,9 @@ export function statsSummary(snapshot: StatsSnapshot): object {
     workingSetBytes: memoryBytes,
     rssBytes: memoryBytes,
   });
-  const statsOf = (use: Usage, pressure: Pressure = {}) => ({
-    cpu: { ...cpuStatsOf(use), ...(pressure.cpu && { psi: pressure.cpu }) },
-    memory: { ...memoryStatsOf(use), ...(pressure.memory && { psi: pressure.memory }) },
+  const statsOf = (usage: Usage, pressure: Pressure = {}) => ({
+    cpu: { ...cpuStatsOf(usage), ...(pressure.cpu && { psi: pressure.cpu }) },
+    memory: { ...memoryStatsOf(usage), ...(pressure.memory && { psi: pressure.memory }) },
     ...(pressure.io && { io: { time, psi: pressure.io } }),
   });
   const nodeStats = statsOf(
@@ -59,18 +59,18 @@ const toSeconds = (nanos: number) => nanos / 1e9;
 /** Returns the response of `/metrics/resource`, which autoscaling uses (KEP-1916). */
 export function formatResourceMetrics(snapshot: StatsSnapshot): string {
   const containers = snapshot.pods.flatMap(({ namespace, name, containers: podContainers }) =>
-    podContainers.map((use) => ({ labels: { container: use.name, namespace, pod: name }, use })),
+    podContainers.map((usage) => ({ labels: { container: usage.name, namespace, pod: name }, usage })),
   );
   const pods = snapshot.pods.map(({ namespace, name, containers: podContainers }) => ({
     labels: { namespace, pod: name },
-    use: totalUsage(podContainers),
+    usage: totalUsage(podContainers),
   }));
-  const node = [{ labels: {}, use: nodeUsage(snapshot) }];
-  const cpuSamplesOf = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
-    labeledUsages.map(({ labels, use }) => ({ labels, value: toSeconds(use.cpuNanoSeconds) }));
-  const memorySamplesOf = (labeledUsages: readonly { labels: Sample['labels']; use: Usage }[]) =>
-    labeledUsages.map(({ labels, use }) => ({ labels, value: use.memoryBytes }));
-  const startTimeSamples = containers.map(({ labels, use }) => ({ labels, value: use.startedAtMs / 1000 }));
+  const node = [{ labels: {}, usage: nodeUsage(snapshot) }];
+  const cpuSamplesOf = (labeledUsages: readonly { labels: Sample['labels']; usage: Usage }[]) =>
+    labeledUsages.map(({ labels, usage }) => ({ labels, value: toSeconds(usage.cpuNanoSeconds) }));
+  const memorySamplesOf = (labeledUsages: readonly { labels: Sample['labels']; usage: Usage }[]) =>
+    labeledUsages.map(({ labels, usage }) => ({ labels, value: usage.memoryBytes }));
+  const startTimeSamples = containers.map(({ labels, usage }) => ({ labels, value: usage.startedAtMs / 1000 }));
   return [
     ...formatMetricFamily('container_cpu_usage_seconds_total', 'counter', 'CPU time of a container.', cpuSamplesOf(containers)),
     ...formatMetricFamily('container_memory_working_set_bytes', 'gauge', 'Memory of a container.', memorySamplesOf(containers)),
@@ -90,33 +90,33 @@ export function formatResourceMetrics(snapshot: StatsSnapshot): string {
 export function formatKubeletMetrics({ nodeName, kubelet, pods }: StatsSnapshot): string {
   const runningPodCount = pods.filter(({ containers }) => containers.length > 0).length;
   const containers = pods.reduce((sum, pod) => sum + pod.containers.length, 0);
-  const single = (value: number, labels = {}) => [{ labels, value }];
+  const singleSample = (value: number, labels = {}) => [{ labels, value }];
   return [
-    ...formatMetricFamily('kubelet_node_name', 'gauge', "The node's name.", single(1, { node: nodeName })),
-    ...formatMetricFamily('kubelet_running_pods', 'gauge', 'Pods with a running container.', single(runningPodCount)),
+    ...formatMetricFamily('kubelet_node_name', 'gauge', "The node's name.", singleSample(1, { node: nodeName })),
+    ...formatMetricFamily('kubelet_running_pods', 'gauge', 'Pods with a running container.', singleSample(runningPodCount)),
     ...formatMetricFamily(
       'kubelet_running_containers',
       'gauge',
       'Containers by state.',
-      single(containers, { container_state: 'running' }),
+      singleSample(containers, { container_state: 'running' }),
     ),
     ...formatMetricFamily(
       'process_cpu_seconds_total',
       'counter',
       'CPU time of the kubelet.',
-      single(toSeconds(kubelet.cpuNanoSeconds)),
+      singleSample(toSeconds(kubelet.cpuNanoSeconds)),
     ),
     ...formatMetricFamily(
       'process_resident_memory_bytes',
       'gauge',
       'Memory of the kubelet.',
-      single(kubelet.memoryBytes),
+      singleSample(kubelet.memoryBytes),
     ),
     ...formatMetricFamily(
       'process_start_time_seconds',
       'gauge',
       'When the kubelet started.',
-      single(kubelet.startedAtMs / 1000),
+      singleSample(kubelet.startedAtMs / 1000),
     ),
     '',
   ].join('\n');

@@ -50,11 +50,11 @@ export function nodeUsage({ pods, kubelet }: StatsSnapshot): Usage {
   return totalUsage([kubelet, ...pods.flatMap(({ containers }) => containers)]);
 }
 
-export function totalUsage(uses: readonly Usage[]): Usage {
+export function totalUsage(usages: readonly Usage[]): Usage {
   return {
-    cpuNanoSeconds: uses.reduce((sum, use) => sum + use.cpuNanoSeconds, 0),
-    cpuNanoCores: uses.reduce((sum, use) => sum + (use.cpuNanoCores ?? 0), 0),
-    memoryBytes: uses.reduce((sum, use) => sum + use.memoryBytes, 0),
+    cpuNanoSeconds: usages.reduce((sum, usage) => sum + usage.cpuNanoSeconds, 0),
+    cpuNanoCores: usages.reduce((sum, usage) => sum + (usage.cpuNanoCores ?? 0), 0),
+    memoryBytes: usages.reduce((sum, usage) => sum + usage.memoryBytes, 0),
   };
 }
 
@@ -82,7 +82,7 @@ export interface UsageReport {
 }
 
 /** Leaves out containers that were measured only once, because their CPU rate is unknown. */
-export function usageReport(snapshot: StatsSnapshot, windowMs: number): UsageReport {
+export function toUsageReport(snapshot: StatsSnapshot, windowMs: number): UsageReport {
   const { timeMs, nodeName, pods } = snapshot;
   const measuredPods = pods.flatMap(({ namespace, name, containers }) => {
     const measuredContainers = containers.flatMap(({ name: container, cpuNanoCores, memoryBytes }) =>

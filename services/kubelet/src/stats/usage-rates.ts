@@ -73,10 +73,10 @@ export function computeRates(input: RatesInput): { readonly pods: Measurement[];
   );
   const pods = [...podsByUid.values()].flatMap(({ uid, ...podIdentity }): Measurement[] => {
     const runningContainers = currentCounters.snapshot.pods.find((pod) => pod.uid === uid)?.containers ?? [];
-    const shortLived = initialSamples.filter(
-      ({ id, pod }) => pod.uid === uid && !runningContainers.some((use) => use.id === id),
+    const shortLivedContainers = initialSamples.filter(
+      ({ id, pod }) => pod.uid === uid && !runningContainers.some((usage) => usage.id === id),
     );
-    const used = [...runningContainers, ...shortLived];
+    const measuredContainers = [...runningContainers, ...shortLivedContainers];
     const restartCount = restartsByPod.get(uid) ?? 0;
     const hasRun = currentCounters.containers.some(
       ({ podSandboxId, startedAtMs }) => podSandboxId === uid && startedAtMs > 0,
@@ -85,22 +85,22 @@ export function computeRates(input: RatesInput): { readonly pods: Measurement[];
     // unknown.
     const isAwaitingRestart =
       hasRun && !finishedUids.has(uid) && !currentCounters.containers.some((status) => isRunningIn(uid, status));
-    if (used.length === 0 && restartCount === 0 && !isAwaitingRestart) return [];
+    if (measuredContainers.length === 0 && restartCount === 0 && !isAwaitingRestart) return [];
     const interfacesOf = ({ networks }: Counters) =>
       networks?.find((pod) => pod.podSandboxId === uid)?.interfaces;
     const earlierInterfaces = previousCounters?.networks === undefined ? undefined : (interfacesOf(previousCounters) ?? []);
     const values = {
       // The CPU time of an exited process is lost unless its parent waited for it, so the counter may fall.
       cpu: toCores(
-        sum(used.map(({ id, cpuNanoSeconds }) => Math.max(0, cpuNanoSeconds - (previousCpu.get(id) ?? 0)))),
+        sum(measuredContainers.map(({ id, cpuNanoSeconds }) => Math.max(0, cpuNanoSeconds - (previousCpu.get(id) ?? 0)))),
       ),
       memory:
         runningContainers.length > 0
           ? sum(runningContainers.map(({ memoryBytes }) => memoryBytes))
-          : (shortLived.at(-1)?.memoryBytes ?? 0),
+          : (shortLivedContainers.at(-1)?.memoryBytes ?? 0),
       restarts: restartCount,
-      pods: used.length > 0 ? 1 : 0,
-      ...trafficOf(earlierInterfaces, interfacesOf(currentCounters), elapsedSeconds),
+      pods: measuredContainers.length > 0 ? 1 : 0,
+      ...computeTrafficRates(earlierInterfaces, interfacesOf(currentCounters), elapsedSeconds),
     };
     return [{ values, ...podIdentity }];
   });
@@ -111,7 +111,7 @@ export function computeRates(input: RatesInput): { readonly pods: Measurement[];
     counters?.nodeInterface && [counters.nodeInterface];
   const values = {
     ...computeNodeValues(input, pods, kubeletCpu),
-    ...trafficOf(nodeCounters(previousCounters), nodeCounters(currentCounters), elapsedSeconds),
+    ...computeTrafficRates(nodeCounters(previousCounters), nodeCounters(currentCounters), elapsedSeconds),
   };
   return { pods, node: { name: currentCounters.snapshot.nodeName, values } };
 }
@@ -126,7 +126,7 @@ function computeNodeValues(
   pods: readonly Measurement[],
   kubeletCpu: number | undefined,
 ): UsageValues {
-  const total = (metric: MetricName) => {
+  const totalOf = (metric: MetricName) => {
     const values = pods.flatMap(({ values }) => values[metric] ?? []);
     return values.length === 0 ? undefined : sum(values);
   };
@@ -134,35 +134,35 @@ function computeNodeValues(
     pod.spec === undefined || isFinished(pod) ? [] : [podResources(pod.spec, 'requests')],
   );
   const allocatableOf = (name: string) => quantityValue(input.allocatable[name]);
-  const unrequested = (name: string) =>
+  const unrequestedOf = (name: string) =>
     allocatableOf(name) - sum(requests.map((amounts) => quantityValue(amounts[name])));
-  const cpu = kubeletCpu === undefined ? undefined : kubeletCpu + (total('cpu') ?? 0);
-  const memory = input.currentCounters.snapshot.kubelet.memoryBytes + (total('memory') ?? 0);
+  const cpu = kubeletCpu === undefined ? undefined : kubeletCpu + (totalOf('cpu') ?? 0);
+  const memory = input.currentCounters.snapshot.kubelet.memoryBytes + (totalOf('memory') ?? 0);
   return {
     cpu,
     memory,
-    received: total('received'),
-    sent: total('sent'),
-    restarts: total('restarts') ?? 0,
-    pods: total('pods') ?? 0,
+    received: totalOf('received'),
+    sent: totalOf('sent'),
+    restarts: totalOf('restarts') ?? 0,
+    pods: totalOf('pods') ?? 0,
     // Sums of millicores are not exact in floating point.
-    cpuUnrequested: Math.round(unrequested('cpu') * 1_000) / 1_000,
-    memoryUnrequested: unrequested('memory'),
+    cpuUnrequested: Math.round(unrequestedOf('cpu') * 1_000) / 1_000,
+    memoryUnrequested: unrequestedOf('memory'),
     cpuUnused: cpu === undefined ? undefined : allocatableOf('cpu') - cpu,
     memoryUnused: allocatableOf('memory') - memory,
   };
 }
 
-function trafficOf(
+function computeTrafficRates(
   previousCounters: readonly InterfaceStats[] | undefined,
   currentCounters: readonly InterfaceStats[] | undefined,
   elapsedSeconds: number | undefined,
 ): UsageValues {
   if (previousCounters === undefined || currentCounters === undefined || elapsedSeconds === undefined) return {};
   const rateOf = (side: 'received' | 'sent') => {
-    const [previousBytes = 0, to = 0] = [previousCounters, currentCounters].map((interfaces) => sum(interfaces.map((use) => use[side].bytes)));
+    const [previousBytes = 0, currentBytes = 0] = [previousCounters, currentCounters].map((interfaces) => sum(interfaces.map((usage) => usage[side].bytes)));
     // The counters of a new sandbox begin at zero.
-    return (to < previousBytes ? to : to - previousBytes) / elapsedSeconds;
+    return (currentBytes < previousBytes ? currentBytes : currentBytes - previousBytes) / elapsedSeconds;
   };
   return { received: rateOf('received'), sent: rateOf('sent') };
 }

@@ -1,5 +1,5 @@
 import type { Pod } from '@kubelab/api';
-import { sampleOf } from '@kubelab/history/usage';
+import { buildSample } from '@kubelab/history/usage';
 import type { Journal } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { createPodTrafficReader, type NetworkDependencies } from './networks.js';
@@ -37,7 +37,7 @@ export class UsageSampler {
   }
 
   /** Measures containers that have just started, so that they have a data point even if they exit soon. */
-  async started(ids: readonly string[]): Promise<void> {
+  async onContainersStarted(ids: readonly string[]): Promise<void> {
     const { journal, log } = this.#dependencies;
     if (!journal.isEnabled || this.#initialSamples.length >= initialSamplesMax) return;
     await this.#measureNewContainers(ids).catch((error: unknown) =>
@@ -77,11 +77,11 @@ export class UsageSampler {
       allocatable,
     });
     this.#previousCounters = currentCounters;
-    journal.add('usage', JSON.stringify(sampleOf({ scope: 'nodes', timeMs }, [rates.node])));
+    journal.add('usage', JSON.stringify(buildSample({ scope: 'nodes', timeMs }, [rates.node])));
     if (rates.pods.length === 0) return;
     journal.add(
       'usage',
-      JSON.stringify(sampleOf({ scope: 'pods', timeMs, node: snapshot.nodeName }, rates.pods)),
+      JSON.stringify(buildSample({ scope: 'pods', timeMs, node: snapshot.nodeName }, rates.pods)),
     );
   }
 

@@ -36,11 +36,11 @@ export class LogCatalogue {
   readonly #removedLogs: RemovedLogs;
   readonly #listeners = new Set<(log: ContainerLog) => void>();
   /**
-   * `#changeQueue` serializes changes of the catalogue, and `#trimming` serializes the deletion of retained logs
+   * `#changeQueue` serializes changes of the catalogue, and `#trimQueue` serializes the deletion of retained logs
    * that exceed the limits.
    */
   #changeQueue: Promise<void> = Promise.resolve();
-  #trimming: Promise<void> = Promise.resolve();
+  #trimQueue: Promise<void> = Promise.resolve();
 
   constructor(options: LogCatalogueOptions) {
     const { world, log, runtime, dataDirectory } = options;
@@ -102,7 +102,7 @@ export class LogCatalogue {
   /** Resolves when the work in progress has finished. */
   async close(): Promise<void> {
     await this.#changeQueue;
-    await this.#trimming;
+    await this.#trimQueue;
   }
 
   #syncWithContainers(containers: readonly ContainerStatus[]): void {
@@ -170,7 +170,7 @@ export class LogCatalogue {
       log.state = 'removed';
       this.#notify(log);
     }
-    this.#trimming = this.#trimming.then(() => this.#warnOnError(() => this.#removedLogs.trim()));
+    this.#trimQueue = this.#trimQueue.then(() => this.#warnOnError(() => this.#removedLogs.trim()));
     await remove();
     for (const [id] of listAffectedLogs()) this.#logsByContainerId.delete(id);
   }

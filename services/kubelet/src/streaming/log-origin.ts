@@ -28,8 +28,8 @@ function ownersOf({ ownerReferences = [], labels = {} }: Pod['metadata']): strin
   const controller = ownerReferences.find((owner) => owner.controller === true);
   if (controller === undefined) return [];
   const { kind, name } = controller;
-  const suffix = `-${labels['pod-template-hash']}`;
-  const belongsToDeployment = kind === 'ReplicaSet' && name.endsWith(suffix);
-  const deployment = belongsToDeployment ? [`deployment/${name.slice(0, -suffix.length)}`] : [];
+  const hashSuffix = `-${labels['pod-template-hash']}`;
+  const belongsToDeployment = kind === 'ReplicaSet' && name.endsWith(hashSuffix);
+  const deployment = belongsToDeployment ? [`deployment/${name.slice(0, -hashSuffix.length)}`] : [];
   return [`${kind.toLowerCase()}/${name}`, ...deployment];
 }

@@ -24,7 +24,7 @@ const roundIntervalMs = 200;
  */
 const chunksPerRoundMax = 8;
 /** How long to wait for a newline before a running container's partial line is sent. */
-const unfinishedMaxMs = 5_000;
+const partialLineWaitMs = 5_000;
 const retryDelayMs = 5_000;
 
 export interface ShipmentDependencies {
@@ -48,7 +48,7 @@ interface Tail {
 /** Serves the containers' logs to history-0. packages/history/src/container-logs.ts has the protocol. */
 export function createLogShipmentService(dependencies: ShipmentDependencies): WireService {
   return {
-    stream: { [containerLogsMethod]: (stream) => new Shipment(dependencies, stream).run() },
+    stream: { [containerLogsMethod]: (stream) => new LogShipper(dependencies, stream).run() },
     authorize: requireOperator,
   };
 }
@@ -57,12 +57,12 @@ export function createLogShipmentService(dependencies: ShipmentDependencies): Wi
  * Sends logs over one connection to history-0. Changed logs are read round-robin, so a very busy log delays
  * the others by only one chunk.
  */
-class Shipment {
+class LogShipper {
   readonly #dependencies: ShipmentDependencies;
   readonly #stream: WireStream;
   readonly #tails = new Map<string, Tail>();
   readonly #dueTails = new Set<Tail>();
-  #wake: () => void = () => {};
+  #wakeSendLoop: () => void = () => {};
   #isClosed = false;
 
   constructor(dependencies: ShipmentDependencies, stream: WireStream) {
@@ -77,7 +77,7 @@ class Shipment {
     } finally {
       unfollow();
       this.#isClosed = true;
-      this.#wake();
+      this.#wakeSendLoop();
       for (const tail of this.#tails.values()) stopWatching(tail);
     }
   }
@@ -109,20 +109,20 @@ class Shipment {
 
   #markDue(tail: Tail): void {
     this.#dueTails.add(tail);
-    this.#wake();
+    this.#wakeSendLoop();
   }
 
   async #sendLoop(): Promise<void> {
     while (!this.#isClosed) {
       if (this.#dueTails.size === 0)
         await new Promise<void>((resolve) => {
-          this.#wake = resolve;
+          this.#wakeSendLoop = resolve;
         });
       if (!this.#isClosed) await this.#dependencies.world.timers.sleep(roundIntervalMs);
       const caughtUpTails = new Set<Tail>();
       for (let chunkIndex = 0; chunkIndex < chunksPerRoundMax; chunkIndex++)
         for (const tail of [...this.#dueTails].filter((dueTail) => !caughtUpTails.has(dueTail))) {
-          await this.#stream.writable();
+          await this.#stream.waitUntilWritable();
           if (this.#isClosed) return;
           this.#dueTails.delete(tail);
           if (await this.#trySendChunk(tail)) caughtUpTails.add(tail);
@@ -153,8 +153,8 @@ class Shipment {
     if (state !== 'removed') tail.unwatch = watchOnce(path, () => this.#markDue(tail));
     const { isAtEnd, dropped } = await readLogChunk(world, path, joiner);
     const nowMs = Math.floor(world.clock.nowMs());
-    if (isAtEnd) joiner.flush(state === 'running' ? nowMs - unfinishedMaxMs : undefined);
-    const lines = joiner.take();
+    if (isAtEnd) joiner.flush(state === 'running' ? nowMs - partialLineWaitMs : undefined);
+    const lines = joiner.takeLines();
     if (lines !== undefined || dropped > 0) {
       const { payload = noBytes, fromMs = nowMs, toMs = nowMs } = lines ?? {};
       tail.sequence += 1;
@@ -168,7 +168,7 @@ class Shipment {
       this.#send({ type: 'end', id });
     } else if (state === 'running' && tail.unwatch === undefined) this.#markDue(tail);
     else if (joiner.unfinishedSinceMs !== undefined)
-      this.#markDueIn(tail, Math.min(unfinishedMaxMs, joiner.unfinishedSinceMs + unfinishedMaxMs - nowMs));
+      this.#markDueIn(tail, Math.min(partialLineWaitMs, joiner.unfinishedSinceMs + partialLineWaitMs - nowMs));
     return true;
   }
 

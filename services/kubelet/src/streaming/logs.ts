@@ -12,7 +12,7 @@ export interface LogDependencies {
   readonly world: World;
   readonly runtime: Pick<ContainerRuntime, 'ListContainers' | 'ContainerStatus'>;
   /** Returns the reason why the container is waiting, if it is. */
-  readonly waitingOf: (uid: string, container: string) => string | undefined;
+  readonly waitingReasonOf: (uid: string, container: string) => string | undefined;
 }
 
 /** The options of PodLogOptions. */
@@ -81,7 +81,7 @@ export async function selectRun(
   const { uid, container, pod, previous } = options;
   // Read the waiting reason before listing the runs. In the opposite order, a container that starts between
   // the two calls would have neither a listed run nor a waiting reason.
-  const waitingReason = dependencies.waitingOf(uid, container);
+  const waitingReason = dependencies.waitingReasonOf(uid, container);
   const runs = (await dependencies.runtime.ListContainers(uid))
     .filter((run) => run.name === container && run.state !== 'CONTAINER_CREATED')
     .sort((a, b) => b.attempt - a.attempt);
@@ -125,7 +125,7 @@ export function createLogHandler(dependencies: LogDependencies): StreamHandler {
           const payload = formatter.format(entries).subarray(0, bytesLeft);
           bytesLeft -= payload.length;
           if (payload.length > 0 && !stream.send({ head: {}, payload })) return;
-          await stream.writable();
+          await stream.waitUntilWritable();
           continue;
         }
         if (!options.follow || hasExited) return;
@@ -142,20 +142,20 @@ export function createLogHandler(dependencies: LogDependencies): StreamHandler {
 /** Formats entries like `kubectl logs`. */
 export class LogFormatter {
   readonly #options: Pick<LogOptions, 'timestamps' | 'stream'>;
-  readonly #since: string;
+  readonly #sinceTime: string;
   /** A line that consists of several entries gets only one timestamp. */
   #atLineStart = true;
 
   constructor(options: Pick<LogOptions, 'timestamps' | 'sinceMs' | 'stream'>) {
     this.#options = options;
-    this.#since = options.sinceMs === undefined ? '' : formatLogTime(options.sinceMs);
+    this.#sinceTime = options.sinceMs === undefined ? '' : formatLogTime(options.sinceMs);
   }
 
   format(entries: readonly LogEntry[]): Uint8Array {
     const { timestamps, stream } = this.#options;
     const chunks: Uint8Array[] = [];
     for (const entry of entries) {
-      if (entry.time < this.#since || (stream !== undefined && entry.stream !== stream)) continue;
+      if (entry.time < this.#sinceTime || (stream !== undefined && entry.stream !== stream)) continue;
       if (timestamps && this.#atLineStart) chunks.push(Buffer.from(`${entry.time} `));
       chunks.push(entry.content);
       this.#atLineStart = entry.endsLine;

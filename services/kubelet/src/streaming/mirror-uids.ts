@@ -7,7 +7,7 @@ type Handlers = Readonly<Record<string, StreamHandler>>;
  * uid of its mirror pod, but the runtime knows only the static pod's uid.
  */
 export function withRuntimeUids(handlers: Handlers, toRuntimeUid: (uid: string) => string): Handlers {
-  const translating =
+  const withTranslatedUid =
     (handler: StreamHandler): StreamHandler =>
     (stream, request, context) => {
       const { head } = request;
@@ -16,6 +16,6 @@ export function withRuntimeUids(handlers: Handlers, toRuntimeUid: (uid: string) 
       return handler(stream, { ...request, head: { ...head, uid: toRuntimeUid(String(head.uid)) } }, context);
     };
   return Object.fromEntries(
-    Object.entries(handlers).map(([method, handler]) => [method, translating(handler)]),
+    Object.entries(handlers).map(([method, handler]) => [method, withTranslatedUid(handler)]),
   );
 }

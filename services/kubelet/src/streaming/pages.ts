@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import type { UnaryHandler } from '@kubelab/wire';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
-import { formatKubeletMetrics, formatResourceMetrics, statsSummary } from '../stats/pages.js';
+import { formatKubeletMetrics, formatResourceMetrics, buildStatsSummary } from '../stats/pages.js';
 import type { StatsSnapshot } from '../stats/snapshot.js';
 
 const plainTextType = 'text/plain; charset=utf-8';
@@ -13,10 +13,10 @@ type LogEntry = readonly string[] | Uint8Array;
 /** Returns the entry at a path below the node's /var/log. */
 export type LogReader = (path: string) => Promise<LogEntry | undefined>;
 
-const statsPages: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: string; text: string }>> = {
+const statsEndpoints: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: string; text: string }>> = {
   '/stats/summary': (snapshot) => ({
     type: 'application/json',
-    text: JSON.stringify(statsSummary(snapshot)),
+    text: JSON.stringify(buildStatsSummary(snapshot)),
   }),
   '/metrics': (snapshot) => ({ type: prometheusTextType, text: formatKubeletMetrics(snapshot) }),
   '/metrics/resource': (snapshot) => ({ type: prometheusTextType, text: formatResourceMetrics(snapshot) }),
@@ -28,7 +28,7 @@ const statsPages: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: s
  */
 export function httpEndpointHandler(
   listPods: () => readonly Pod[],
-  stats?: () => Promise<StatsSnapshot>,
+  getSnapshot?: () => Promise<StatsSnapshot>,
   metrics?: KubeletMetrics,
   scrapeCadvisor?: () => Promise<string>,
   readLog?: LogReader,
@@ -46,10 +46,10 @@ export function httpEndpointHandler(
     }
     if (endpoint === '/metrics/cadvisor' && scrapeCadvisor !== undefined)
       return respond(200, prometheusTextType, await scrapeCadvisor());
-    const render = Object.hasOwn(statsPages, endpoint) ? statsPages[endpoint] : undefined;
-    if (render === undefined || stats === undefined)
+    const render = Object.hasOwn(statsEndpoints, endpoint) ? statsEndpoints[endpoint] : undefined;
+    if (render === undefined || getSnapshot === undefined)
       return respond(404, plainTextType, '404 page not found\n');
-    const { type, text } = render(await stats());
+    const { type, text } = render(await getSnapshot());
     return respond(200, type, endpoint === '/metrics' ? text + (metrics?.text() ?? '') : text);
   };
 }

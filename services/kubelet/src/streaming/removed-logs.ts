@@ -1,7 +1,7 @@
 import type { ContainerOrigin } from '@kubelab/history/container-logs';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
-import { listParts, removePart, unlessAbsent } from '../log/parts.js';
+import { listParts, removePart, ignoreNotFound } from '../log/parts.js';
 import { removedPartsPath } from '../log/removed-parts.js';
 import { readRecord, writeRecord } from '../runtime/process/files.js';
 
@@ -48,7 +48,7 @@ export class RemovedLogs {
   /** Finds the logs that an earlier kubelet has left. */
   async load(): Promise<void> {
     const { disk } = this.#world;
-    for (const id of (await unlessAbsent(disk.list(this.#directory))) ?? []) {
+    for (const id of (await ignoreNotFound(disk.list(this.#directory))) ?? []) {
       const path = `${this.#directory}/${id}/log`;
       const origin = await readRecord<ContainerOrigin>(this.#world, originPath(path));
       if (origin === undefined || !(await disk.exists(path))) await disk.remove(`${this.#directory}/${id}`);
@@ -64,7 +64,7 @@ export class RemovedLogs {
     const path = `${this.#directory}/${log.id}/log`;
     await disk.makeDirectory(`${this.#directory}/${log.id}`, { private: true });
     await writeRecord(this.#world, originPath(path), log.origin);
-    const removedParts = await unlessAbsent(disk.readFile(removedPartsPath(log.path)));
+    const removedParts = await ignoreNotFound(disk.readFile(removedPartsPath(log.path)));
     if (removedParts !== undefined) await disk.writeFileAtomic(removedPartsPath(path), removedParts);
     await disk.rename(log.path, path);
     log.path = path;
@@ -90,7 +90,7 @@ export class RemovedLogs {
       const [largestLog] = [...this.#bytesByLog].reduce((largestEntry, entry) => (entry[1] > largestEntry[1] ? entry : largestEntry));
       const [oldestPart] = await listParts(this.#world, largestLog.path);
       // history-0 may have stored and released the log meanwhile.
-      if (oldestPart !== undefined) await unlessAbsent(removePart(this.#world, largestLog.path, oldestPart));
+      if (oldestPart !== undefined) await ignoreNotFound(removePart(this.#world, largestLog.path, oldestPart));
       const bytes = await this.#measureLog(largestLog.path);
       if (this.#bytesByLog.has(largestLog)) this.#bytesByLog.set(largestLog, bytes);
     }
@@ -99,7 +99,7 @@ export class RemovedLogs {
   async #measureLog(path: string): Promise<number> {
     let bytes = 0;
     for (const part of await listParts(this.#world, path))
-      bytes += (await unlessAbsent(this.#world.disk.fileSize(`${path}/${part}`))) ?? 0;
+      bytes += (await ignoreNotFound(this.#world.disk.fileSize(`${path}/${part}`))) ?? 0;
     return bytes;
   }
 }

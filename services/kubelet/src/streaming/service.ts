@@ -20,7 +20,7 @@ export interface StreamingDependencies {
  * Handles `kubelet.exec`, `kubelet.attach` and `kubelet.portForward`. Only apiservers call them, after
  * they have authorized the user.
  */
-export function streamingHandlers(dependencies: StreamingDependencies): NonNullable<WireService['stream']> {
+export function createStreamingHandlers(dependencies: StreamingDependencies): NonNullable<WireService['stream']> {
   const { world, runtime } = dependencies;
   const exec: StreamHandler = async (stream, { head }) => {
     const request = parseSessionRequest(head);
@@ -118,14 +118,14 @@ function createPortForwardHandler(runtime: ContainerRuntime): StreamHandler {
       }
       connection.end();
     };
-    const sent = forwardInput();
+    const inputDone = forwardInput();
     try {
       for await (const payload of connection.data) {
         if (!stream.send({ head: null, payload })) break;
-        await stream.writable();
+        await stream.waitUntilWritable();
       }
       stream.end();
-      await sent;
+      await inputDone;
     } catch (error) {
       if (!(error instanceof RuntimeError)) throw error;
       throw new WireError('unavailable', error.message);

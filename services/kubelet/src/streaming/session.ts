@@ -1,4 +1,4 @@
-import { apiError, parseChannelHeader, channels, exitStatusOf, terminalSizeOf } from '@kubelab/api';
+import { apiError, parseChannelHeader, channels, exitStatusOf, parseTerminalSize } from '@kubelab/api';
 import { noBytes, WireError, type WireStream } from '@kubelab/wire';
 import type { World } from '@kubelab/world';
 import { type CommandStreams, RuntimeError } from '../runtime/cri.js';
@@ -73,11 +73,11 @@ async function closeWhenIdle(
   session: CommandStreams,
 ): Promise<void> {
   for (;;) {
-    const previousCounts = pumps.map(({ turns }) => turns);
+    const previousCounts = pumps.map(({ chunksRead }) => chunksRead);
     await world.timers.sleep(idleTimeoutMs);
     if (pumps.every(({ isDone }) => isDone)) return;
     // A pump that waits for the client to read is still active.
-    if (pumps.every(({ isDone, turns, isAwaitingOutput }, index) => isDone || (isAwaitingOutput && turns === previousCounts[index])))
+    if (pumps.every(({ isDone, chunksRead, isAwaitingOutput }, index) => isDone || (isAwaitingOutput && chunksRead === previousCounts[index])))
       return session.close();
   }
 }
@@ -106,7 +106,7 @@ async function forwardInput(stream: WireStream, session: CommandStreams, stdin: 
         if (payload.length > 0) await session.write(payload);
         if (header.end === true) session.endInput();
       }
-      const size = header?.channel === channels.resize ? terminalSizeOf(payload) : undefined;
+      const size = header?.channel === channels.resize ? parseTerminalSize(payload) : undefined;
       if (size !== undefined) await session.resize(size);
     }
     session.endInput();
@@ -125,7 +125,7 @@ class OutputPump {
   readonly #channel: number | undefined;
   readonly #output: AsyncIterable<Uint8Array>;
   /** The number of chunks read so far. */
-  turns = 0;
+  chunksRead = 0;
   isAwaitingOutput = true;
   isDone = false;
 
@@ -138,11 +138,11 @@ class OutputPump {
   async run(): Promise<void> {
     try {
       for await (const payload of this.#output) {
-        this.turns += 1;
+        this.chunksRead += 1;
         if (this.#channel === undefined) continue;
         this.isAwaitingOutput = false;
         const isSent = this.#stream.send({ head: { channel: this.#channel }, payload });
-        await this.#stream.writable();
+        await this.#stream.waitUntilWritable();
         this.isAwaitingOutput = true;
         if (!isSent) break;
       }

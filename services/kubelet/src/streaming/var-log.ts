@@ -9,7 +9,7 @@ const fileBytesMax = 7 * 2 ** 20;
  * Reads a node's /var/log for the kubelet's /logs/ endpoint. `listFiles` maps the served paths to log files. A
  * requested path is only used as a key in that map, which rules out path traversal.
  */
-export function varLogReader(world: World, listFiles: () => Promise<ReadonlyMap<string, string>>): LogReader {
+export function createVarLogReader(world: World, listFiles: () => Promise<ReadonlyMap<string, string>>): LogReader {
   return async (path) => {
     const files = await listFiles();
     const file = files.get(path);

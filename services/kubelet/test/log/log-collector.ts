@@ -45,7 +45,7 @@ export class LogCollector {
         else respond(message.type === 'ask' ? { type: 'resume', id, cursor } : { type: 'stored', id });
         return true;
       },
-      writable: async () => {},
+      waitUntilWritable: async () => {},
       queuedBytes: 0,
       end: () => {},
       fail: (error) => responses.destroy(error),
@@ -55,10 +55,10 @@ export class LogCollector {
     const peer = { commonName: 'kubelab:history', organizations: [] };
     const context = { method: containerLogsMethod, peer, from: 'history-0', trace: undefined, signal };
     const handler = createLogShipmentService(dependencies).stream?.[containerLogsMethod];
-    const served = handler?.(stream, { head: {}, payload: noBytes }, context);
+    const handlerDone = handler?.(stream, { head: {}, payload: noBytes }, context);
     return async () => {
       responses.end();
-      await served;
+      await handlerDone;
     };
   }
 }

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { contentBytesMax, encodeEntries, formatLogTime, parseEntries, tailOffset } from '../../src/log/entry.js';
+import { contentBytesMax, encodeEntries, formatLogTime, parseEntries, findTailOffset } from '../../src/log/entry.js';
 
 const toBytes = (text: string) => new TextEncoder().encode(text);
 const toText = (data: Uint8Array) => new TextDecoder().decode(data);
@@ -18,11 +18,11 @@ t.test('log entries have the format of CRI: time, stream, partial or full, text'
 
 t.test('output is decoded to the same bytes, however it is split', (t) => {
   const output = `a\n\n${'long'.repeat(contentBytesMax)}\r\n${'x'.repeat(contentBytesMax)}\nend without end`;
-  for (const size of [1, 7, 1_000, output.length]) {
+  for (const chunkSize of [1, 7, 1_000, output.length]) {
     let log = '';
-    for (let offset = 0; offset < output.length; offset += size) log += toText(encodeStdout(output.slice(offset, offset + size)));
-    const { entries, bytes: used } = parseEntries(toBytes(log));
-    t.equal(used, log.length);
+    for (let offset = 0; offset < output.length; offset += chunkSize) log += toText(encodeStdout(output.slice(offset, offset + chunkSize)));
+    const { entries, bytes: parsedBytes } = parseEntries(toBytes(log));
+    t.equal(parsedBytes, log.length);
     t.equal(entries.map(({ content }) => toText(content)).join(''), output);
   }
   const truncatedLog = encodeStdout('one\ntwo\n').subarray(0, -1);
@@ -37,13 +37,13 @@ t.test("containerd's shorter or non-UTC timestamps are normalized", (t) => {
     ['2026-01-02T05:04:05.123456789+02:00', '2026-01-02T03:04:05.123456789Z'],
     ['2026-01-01T21:34:05.5-05:30', '2026-01-02T03:04:05.500000000Z'],
   ];
-  const log = toBytes(timeCases.map(([written]) => `${written} stderr F said\n`).join(''));
+  const log = toBytes(timeCases.map(([rawTime]) => `${rawTime} stderr F said\n`).join(''));
   const { entries } = parseEntries(log);
   t.strictSame(
     entries.map((entry) => [entry.time, entry.stream, toText(entry.content)]),
     timeCases.map(([, time]) => [time, 'stderr', 'said\n']),
   );
-  t.equal(parseEntries(log.subarray(tailOffset(log, 1, true).offset)).entries.length, 1);
+  t.equal(parseEntries(log.subarray(findTailOffset(log, 1, true).offset)).entries.length, 1);
   t.end();
 });
 
@@ -51,7 +51,7 @@ t.test('tail counts lines, not log entries', (t) => {
   const log = Buffer.concat([encodeStdout('a\nb'), encodeStdout('b\nc'), encodeStdout('c')]);
   // Returns the text of the last `count` lines, and how many lines remain to be found in the previous file.
   const readTail = (count: number, isNewestFile = true) => {
-    const { offset, remainingLines } = tailOffset(log, count, isNewestFile);
+    const { offset, remainingLines } = findTailOffset(log, count, isNewestFile);
     const contents = parseEntries(log.subarray(offset)).entries.map(({ content }) => toText(content));
     return [contents.join(''), remainingLines];
   };

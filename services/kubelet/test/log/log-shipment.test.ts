@@ -33,7 +33,7 @@ function createContainerLog(pod: string, path = `/${pod}/log`): ContainerLog {
 }
 
 /** Creates a node with container logs on a simulated disk. Writes to a log trigger its file watch. */
-function simulatedNode({ isWatched = true } = {}) {
+function createSimulatedNode({ isWatched = true } = {}) {
   const simulation = createSimulation({ seed: 1 });
   const nodeWorld = simulation.world('node-1');
   const watches = new Map<string, () => void>();
@@ -94,7 +94,7 @@ function simulatedNode({ isWatched = true } = {}) {
     counts,
     runToCompletion,
     setState,
-    wait: (delayMs: number) => runToCompletion(nodeWorld.timers.sleep(delayMs)),
+    advanceTime: (delayMs: number) => runToCompletion(nodeWorld.timers.sleep(delayMs)),
     write: (pod: string, text: string, part = 0) =>
       runToCompletion(append(pod, encodeLog('stdout', text, nodeWorld.clock.nowMs()), part)),
   };
@@ -112,7 +112,7 @@ t.test('stdout and stderr lines are reassembled correctly wherever reading resum
     for (const end of [splitOffset, splitOffset + 50, data.length]) {
       const joiner = new LineJoiner(position);
       joiner.read(data.subarray(joiner.readOffset.offset, end), 0);
-      lines.push(...decodeLines(joiner.take()?.payload));
+      lines.push(...decodeLines(joiner.takeLines()?.payload));
       position = joiner.position;
     }
     if (lines.join() !== expectedLines.join()) t.strictSame(lines, expectedLines, `cut at ${splitOffset}`);
@@ -127,12 +127,12 @@ t.test("containerd's times, endless lines and damaged entries", (t) => {
     Buffer.from('2026-01-02T05:04:05.67+02:00 stderr F zone\n2026-01-02T03:04:06Z stdout F\nrest\n'),
     0,
   );
-  const { payload, fromMs, toMs } = joiner.take() ?? {};
+  const { payload, fromMs, toMs } = joiner.takeLines() ?? {};
   t.strictSame(decodeLines(payload), ['e zone', 'o ', 'o rest']);
   t.strictSame([fromMs, toMs], [Date.UTC(2026, 0, 2, 3, 4, 5, 670), Date.UTC(2026, 0, 2, 3, 4, 6)]);
   joiner.read(encodeLog('stdout', `${'x'.repeat(2 * lineBytesMax + 5)}\n`), 0);
   t.strictSame(
-    decodeLines(joiner.take()?.payload).map(({ length }) => length - 2),
+    decodeLines(joiner.takeLines()?.payload).map(({ length }) => length - 2),
     [lineBytesMax, lineBytesMax, 5],
   );
   t.end();
@@ -145,7 +145,7 @@ t.test('a long line is split into marked parts of whole characters, wherever rea
   for (let end = 0, position = ''; end < data.length + 9_000; end += 9_000) {
     const joiner = new LineJoiner(position);
     joiner.read(data.subarray(joiner.readOffset.offset, end), 0);
-    parts.push(...decodeLines(joiner.take()?.payload));
+    parts.push(...decodeLines(joiner.takeLines()?.payload));
     position = joiner.position;
   }
   t.strictSame(
@@ -156,16 +156,16 @@ t.test('a long line is split into marked parts of whole characters, wherever rea
 });
 
 t.test('lines arrive within 300 ms, and quiet logs are not read', async (t) => {
-  const node = simulatedNode();
+  const node = createSimulatedNode();
   const collector = new LogCollector();
   for (let pod = 0; pod < 100; pod++) await node.write(`pod-${pod}`, 'started\n');
   const disconnect = collector.connect(node.dependencies);
-  await node.wait(5_000);
+  await node.advanceTime(5_000);
   t.equal(collector.messages.length, 100);
   node.counts.reads = 0;
-  await node.wait(3_600_000);
+  await node.advanceTime(3_600_000);
   await node.write('pod-7', 'awake\n');
-  await node.wait(300);
+  await node.advanceTime(300);
   t.strictSame(collector.lines('pod-7'), ['o started', 'o awake']);
   t.equal(node.counts.reads, 1);
   await node.runToCompletion(disconnect());
@@ -173,36 +173,36 @@ t.test('lines arrive within 300 ms, and quiet logs are not read', async (t) => {
 });
 
 t.test('a log that cannot be watched is polled, and an unfinished line waits for its end', async (t) => {
-  const node = simulatedNode({ isWatched: false });
+  const node = createSimulatedNode({ isWatched: false });
   const collector = new LogCollector();
   collector.connect(node.dependencies);
   await node.write('web', 'loading');
-  await node.wait(3_000);
+  await node.advanceTime(3_000);
   await node.write('web', ' done\nprompt>');
-  await node.wait(300);
+  await node.advanceTime(300);
   t.strictSame(collector.lines('web'), ['o loading done']);
-  await node.wait(5_000);
+  await node.advanceTime(5_000);
   await node.write('web', 'last');
   node.setState('web', 'ended');
-  await node.wait(300);
+  await node.advanceTime(300);
   t.strictSame(collector.lines('web'), ['o loading done', 'O prompt>', 'o last']);
 });
 
 t.test(
   'after a reconnect, shipping resumes across rotated files and counts the lines of deleted files',
   async (t) => {
-    const node = simulatedNode();
+    const node = createSimulatedNode();
     const collector = new LogCollector();
     await node.write('web', '1\n2\n');
     const disconnect = collector.connect(node.dependencies);
-    await node.wait(300);
+    await node.advanceTime(300);
     await node.runToCompletion(disconnect());
     for (const [part, text] of ['3\n', '4\n5\n6\n', '7\nsplit', ' over files\n'].entries())
       await node.write('web', text, part);
     for (const part of [0, 1]) await node.runToCompletion(removePart(node.world, '/web/log', part));
     node.setState('web', 'removed');
     collector.connect(node.dependencies);
-    await node.wait(300);
+    await node.advanceTime(300);
     t.strictSame(collector.lines('web'), ['o 1', 'o 2', 'o 7', 'o split over files']);
     t.strictSame(collector.messages.map(({ dropped }) => dropped).filter(Boolean), [4]);
     t.equal(node.logs.size, 0, 'the log is released');
@@ -210,16 +210,16 @@ t.test(
 );
 
 t.test('the backlog of a pod that floods its log does not delay other pods', async (t) => {
-  const node = simulatedNode();
+  const node = createSimulatedNode();
   const collector = new LogCollector();
   await node.write('flood', `${'x'.repeat(999)}\n`.repeat(4_000));
   collector.connect(node.dependencies);
-  await node.wait(250);
+  await node.advanceTime(250);
   await node.write('quiet', 'hello\n');
-  await node.wait(300);
+  await node.advanceTime(300);
   t.strictSame(collector.lines('quiet'), ['o hello']);
   t.ok(collector.lines('flood').length < 4_000);
-  await node.wait(1_000);
+  await node.advanceTime(1_000);
   t.equal(collector.lines('flood').length, 4_000);
 });
 
@@ -242,7 +242,7 @@ t.test('a watch reports the first write to a real log, but no reads', async (t) 
 });
 
 t.test('only operators may read the logs', (t) => {
-  const { authorize } = createLogShipmentService(simulatedNode().dependencies);
+  const { authorize } = createLogShipmentService(createSimulatedNode().dependencies);
   t.throws(() => authorize?.({ commonName: 'alice', organizations: [] }, 'kubelet.logs'), {
     code: 'permissionDenied',
   });

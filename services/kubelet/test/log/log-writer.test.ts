@@ -136,8 +136,8 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   t.equal(linesRead, lineCount);
   const tailLines = (await readLogTail(world, `${directory}/log`, lineCount - 1)).split('\n');
   t.strictSame([Number(tailLines[0]), tailLines.length], [2, lineCount]);
-  const written = 4_000;
-  const verboseContainer = runContainer(`seq -f '%016000g' ${written}`);
+  const linesWritten = 4_000;
+  const verboseContainer = runContainer(`seq -f '%016000g' ${linesWritten}`);
   await verboseContainer.exited;
   await waitUntilDrained(verboseContainer.directory);
   const retainedFiles = readdirSync(`${verboseContainer.directory}/log`).map((name) =>
@@ -147,7 +147,7 @@ t.test('a full log is rotated; readers follow, and the oldest files are deleted'
   const removedParts = await readRemovedParts(world, `${verboseContainer.directory}/log`);
   t.equal(
     removedParts.lines + countLines(Buffer.concat(retainedFiles)).lines,
-    written,
+    linesWritten,
     'the deleted lines are counted',
   );
 });

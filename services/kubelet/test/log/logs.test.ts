@@ -46,7 +46,7 @@ t.test('--previous finds the exited container even if its back-off ends during t
     },
     ContainerStatus: async () => exitedStatus,
   };
-  const previousLog = await queryLogs({ runtime, waitingOf: () => waitingReason }, 'crashes', { previous: 'true' });
+  const previousLog = await queryLogs({ runtime, waitingReasonOf: () => waitingReason }, 'crashes', { previous: 'true' });
   t.strictSame(previousLog, { text: 'first\n', error: undefined });
 });
 
@@ -57,7 +57,7 @@ interface Reply {
 
 const dependenciesOf = ({ runtime, loop }: TestKubelet) => ({
   runtime,
-  waitingOf: (uid: string, name: string) => loop.manager.waitingOf(uid, name),
+  waitingReasonOf: (uid: string, name: string) => loop.manager.waitingReasonOf(uid, name),
 });
 
 async function queryLogs(
@@ -75,7 +75,7 @@ async function queryLogs(
     },
     queuedBytes: 0,
     signal: controller.signal,
-    writable: async () => undefined,
+    waitUntilWritable: async () => undefined,
     end: () => undefined,
     fail: () => undefined,
     close: () => undefined,
@@ -115,17 +115,17 @@ t.test('the handler supports kubectl logs options, and explains why a log is una
   t.equal((await readLogs({ limitBytes: '5' })).text, 'one\nt');
   t.equal((await readLogs({ stream: 'Stderr' })).text, 'two\n');
   t.equal((await readLogs({ stream: 'Stdout' })).text, 'one\nthree\n');
-  const stamped = (await readLogs({ timestamps: 'true' })).text;
-  t.match(stamped, /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z (one|two|three)\n){3}$/);
-  const timesMs = stamped.split('\n').map((line) => Date.parse(line.split(' ')[0] ?? ''));
-  const [firstLineAtMs = 0, , third = 0] = timesMs;
-  t.ok(third - firstLineAtMs >= 1_000, 'the third line came later');
+  const timestampedText = (await readLogs({ timestamps: 'true' })).text;
+  t.match(timestampedText, /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{9}Z (one|two|three)\n){3}$/);
+  const timesMs = timestampedText.split('\n').map((line) => Date.parse(line.split(' ')[0] ?? ''));
+  const [firstLineAtMs = 0, , thirdLineAtMs = 0] = timesMs;
+  t.ok(thirdLineAtMs - firstLineAtMs >= 1_000, 'the third line came later');
   t.equal((await readLogs({ sinceTime: new Date(firstLineAtMs + 500).toISOString() })).text, 'three\n');
   t.equal((await readLogs({ sinceSeconds: '3600' })).text, 'one\ntwo\nthree\n');
-  const tailed = { sinceTime: new Date(firstLineAtMs + 500).toISOString(), tailLines: '2', timestamps: 'true' };
-  t.match((await readLogs(tailed)).text, /^\S+Z three\n$/, 'tailLines and sinceTime both apply');
+  const tailOptions = { sinceTime: new Date(firstLineAtMs + 500).toISOString(), tailLines: '2', timestamps: 'true' };
+  t.match((await readLogs(tailOptions)).text, /^\S+Z three\n$/, 'tailLines and sinceTime both apply');
   t.match((await readLogs({ sinceTime: 'x' })).error, /is not a time/);
-  t.match((await readLogs({ sinceSeconds: '1', sinceTime: tailed.sinceTime })).error, /at most one of/);
+  t.match((await readLogs({ sinceSeconds: '1', sinceTime: tailOptions.sinceTime })).error, /at most one of/);
 
   await eventually(
     'it crashed',

@@ -18,13 +18,13 @@ t.test('probes and restarts continue during an API outage', async (t) => {
 
   // The API is down until 35 s. As with the real transport, requests wait for the apiserver unless they are
   // cancelled.
-  const send = api.request.bind(api);
+  const originalRequest = api.request.bind(api);
   api.request = async (request) => {
     while (simulation.nowMs < 35_000) {
       if (request.signal?.aborted) throw new Error('cancelled');
       await world.timers.sleep(100);
     }
-    return send(request);
+    return originalRequest(request);
   };
   const writesBefore = api.writes.length;
   const hasRestarted = () => runtime.calls.some((call) => call.endsWith('start main_1'));
@@ -33,7 +33,7 @@ t.test('probes and restarts continue during an API outage', async (t) => {
   t.ok(hasRestarted(), 'the container restarts with the last known ConfigMaps');
 
   await kubelet.advanceTime(20_000);
-  const statuses = api.writes.slice(writesBefore).flatMap(({ body }) => body.status ?? []);
-  t.match(statuses, [{ containerStatuses: [{ ready: true, restartCount: 1 }] }]);
-  t.equal(statuses.length, 1, 'no outdated status is written');
+  const writtenStatuses = api.writes.slice(writesBefore).flatMap(({ body }) => body.status ?? []);
+  t.match(writtenStatuses, [{ containerStatuses: [{ ready: true, restartCount: 1 }] }]);
+  t.equal(writtenStatuses.length, 1, 'no outdated status is written');
 });

@@ -8,7 +8,7 @@ import t from 'tap';
 import { ConfigError } from '../../src/pod/sources/env.js';
 import { PodCertificates } from '../../src/pod/sources/pod-certificates.js';
 import { generatePodKey } from '../../src/pod/sources/pod-key.adapter.js';
-import { buildCredentialFiles, trustAnchors } from '../../src/pod/volumes/certificate-files.js';
+import { buildCredentialFiles, readTrustAnchors } from '../../src/pod/volumes/certificate-files.js';
 import { PodApi } from '../pod-api.js';
 
 const toPem = (content: string) => `-----BEGIN CERTIFICATE-----\n${content}\n-----END CERTIFICATE-----\n`;
@@ -25,9 +25,9 @@ const fail = (message: string) => new ConfigError(message);
 
 t.test('a certificate signing request proves possession of the private key, for each key type', async (t) => {
   for (const keyType of ['ED25519', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'RSA3072']) {
-    const { key, stub } = await generatePodKey(keyType);
-    t.equal(await csrProblem(stub), undefined, keyType);
-    t.ok(createPublicKey(key).equals(createPublicKey(await csrPublicKey(stub))));
+    const { key, stubRequest } = await generatePodKey(keyType);
+    t.equal(await csrProblem(stubRequest), undefined, keyType);
+    t.ok(createPublicKey(key).equals(createPublicKey(await csrPublicKey(stubRequest))));
   }
 });
 
@@ -41,7 +41,7 @@ t.test('trust bundles are selected by labels, and concatenated without duplicate
     { ...createObject('ClusterTrustBundle', 'b'), spec: { trustBundle: toPem('BBBB') + multilinePem } },
   ];
   const readAnchors = (overrides: object) =>
-    trustAnchors({ path: 'ca', signerName: 'a/b', ...overrides }, { pod, fail, sources: { trustBundles } });
+    readTrustAnchors({ path: 'ca', signerName: 'a/b', ...overrides }, { pod, fail, sources: { trustBundles } });
   t.equal(await readAnchors({ labelSelector: {} }), multilinePem + toPem('BBBB'));
   t.equal(await readAnchors({ labelSelector: { matchLabels: { live: 'yes' } } }), multilinePem);
   t.equal(await readAnchors({ optional: true }), '');

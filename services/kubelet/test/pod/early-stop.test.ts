@@ -16,10 +16,10 @@ t.test(
       await world.disk.remove(directory);
     });
     const sandboxConfig = { name: 'a', namespace: 'default', uid: 'uid', hostNetwork: false, annotations: {} };
-    const { id: sandbox } = await runtime.RunPodSandbox(sandboxConfig);
+    const { id: sandboxId } = await runtime.RunPodSandbox(sandboxConfig);
     // Repeat, because the stop signal races with the startup of the container's process.
     for (let attempt = 0; attempt < 5; attempt += 1) {
-      const id = await runtime.CreateContainer(sandbox, {
+      const id = await runtime.CreateContainer(sandboxId, {
         name: 'main',
         attempt,
         image: 'busybox',
@@ -34,9 +34,9 @@ t.test(
         tty: false,
       });
       await runtime.StartContainer(id);
-      const startedMs = world.clock.monotonicMs();
+      const stopRequestedAtMs = world.clock.monotonicMs();
       await runtime.StopContainer(id, 60_000);
-      t.ok(world.clock.monotonicMs() - startedMs < 50_000);
+      t.ok(world.clock.monotonicMs() - stopRequestedAtMs < 50_000);
       t.equal((await runtime.ContainerStatus(id))?.state, 'CONTAINER_EXITED');
     }
   },

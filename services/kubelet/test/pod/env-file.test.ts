@@ -28,9 +28,9 @@ t.test('only small files within the volume are read', async (t) => {
     folder: {},
     large: 'x'.repeat(2 ** 20 + 1),
   };
-  const volume = `${t.testdir({ outside: '', volume: files })}/volume`;
-  t.equal(await readVolumeText(volume, 'near'), 'text');
-  t.equal(await readVolumeText(volume, 'missing'), undefined);
-  await t.rejects(readVolumeText(volume, 'up/outside'), /points outside the volume/);
-  for (const path of ['folder', 'large']) await t.rejects(readVolumeText(volume, path), /regular file/);
+  const volumePath = `${t.testdir({ outside: '', volume: files })}/volume`;
+  t.equal(await readVolumeText(volumePath, 'near'), 'text');
+  t.equal(await readVolumeText(volumePath, 'missing'), undefined);
+  await t.rejects(readVolumeText(volumePath, 'up/outside'), /points outside the volume/);
+  for (const path of ['folder', 'large']) await t.rejects(readVolumeText(volumePath, path), /regular file/);
 });

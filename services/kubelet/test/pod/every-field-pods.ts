@@ -11,7 +11,7 @@ interface FixtureOptions {
 }
 
 const image = 'busybox';
-const sleep = ['sleep', '60'];
+const sleepCommand = ['sleep', '60'];
 const createKeyItems = () => [{ key: 'key', path: 'key' }];
 const createFieldRef = () => ({ fieldPath: 'metadata.name' });
 
@@ -22,7 +22,7 @@ const createFieldRef = () => ({ fieldPath: 'metadata.name' });
  */
 export function everyFieldPods(api: PodApi, options: FixtureOptions): Record<string, PodSpec> {
   putReferencedObjects(api, options);
-  const volumes = volumesOf(options);
+  const volumes = createVolumes(options);
   const volumeMounts = volumes.map(({ name }) => ({ name, mountPath: `/${name}` }));
   const restartPolicyRules = [{ action: 'Restart', exitCodes: { operator: 'In', values: [1] } }];
   const createSecurityProfiles = () => ({
@@ -39,11 +39,11 @@ export function everyFieldPods(api: PodApi, options: FixtureOptions): Record<str
       dnsConfig: { options: [{ name: 'ndots' }] },
       hostAliases: [{ ip: '127.0.0.1' }],
       containers: [{ ...mainContainer(options), volumeMounts }, ...probedContainers(options)],
-      ephemeralContainers: [{ name: 'debug', image, command: sleep }],
+      ephemeralContainers: [{ name: 'debug', image, command: sleepCommand }],
     },
     gated: {
       readinessGates: [{ conditionType: 'example.com/gate' }],
-      containers: [{ name: 'main', image, command: sleep }],
+      containers: [{ name: 'main', image, command: sleepCommand }],
     },
     ending: {
       restartPolicy: 'Never',
@@ -66,7 +66,7 @@ function mainContainer({ isResized }: FixtureOptions): Container {
   return {
     name: 'main',
     image,
-    command: sleep,
+    command: sleepCommand,
     securityContext: { capabilities: {}, windowsOptions: {} },
     resources: { requests: { cpu: isResized ? '200m' : '100m' } },
     resizePolicy: [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }],
@@ -98,7 +98,7 @@ function probedContainers({ port }: FixtureOptions): Container[] {
     {
       name: 'http',
       image,
-      command: sleep,
+      command: sleepCommand,
       ports,
       readinessProbe: { httpGet },
       livenessProbe: { tcpSocket: { port } },
@@ -106,7 +106,7 @@ function probedContainers({ port }: FixtureOptions): Container[] {
     {
       name: 'other',
       image,
-      command: sleep,
+      command: sleepCommand,
       readinessProbe: { grpc: { port } },
       livenessProbe: failingProbe,
       lifecycle: {},
@@ -114,7 +114,7 @@ function probedContainers({ port }: FixtureOptions): Container[] {
   ];
 }
 
-function volumesOf({ directory }: FixtureOptions): Volume[] {
+function createVolumes({ directory }: FixtureOptions): Volume[] {
   const downwardAPI = () => ({ items: [{ path: 'name', fieldRef: createFieldRef() }] });
   const labelSelector = { matchExpressions: [{ key: 'a', operator: 'NotIn', values: ['b'] }] };
   const sources = [

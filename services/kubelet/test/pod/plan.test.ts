@@ -33,7 +33,7 @@ function parseRun(text: RunText): ContainerStatus {
     logPath: '',
   };
 }
-const sidecar = (name: string): Container => ({ name, restartPolicy: 'Always' });
+const sidecarNamed = (name: string): Container => ({ name, restartPolicy: 'Always' });
 const containersNamed = (...names: string[]): Container[] => names.map((name) => ({ name }));
 
 const formatAction = (action: PodAction): string => {
@@ -66,7 +66,7 @@ function planAsText(
 t.test('the plan of a pod follows from its spec and the runs of its containers', async (t) => {
   const neverRestartSpec = { restartPolicy: 'Never' };
   const onFailureSpec = { restartPolicy: 'OnFailure' };
-  const initSpec = { initContainers: [{ name: 'one' }, sidecar('side'), { name: 'two' }] };
+  const initSpec = { initContainers: [{ name: 'one' }, sidecarNamed('side'), { name: 'two' }] };
   const cases: [name: string, spec: Partial<PodSpec>, runs: RunText[], plan: string[]][] = [
     ['a new pod', {}, [], ['start main 0']],
     ['two containers', { containers: containersNamed('a', 'b') }, ['a 0 running'], ['check a', 'start b 0']],
@@ -126,6 +126,6 @@ t.test('the plan of a pod follows from its spec and the runs of its containers',
     ],
   ];
   for (const [name, spec, runs, expectedPlan] of cases) t.strictSame(planAsText(spec, runs), expectedPlan, name);
-  const starting = planAsText(initSpec, ['one 0 exited', 'side 0 running'], ['side']);
-  t.strictSame(starting, ['check side'], 'the next init container waits for the startup probe of a sidecar');
+  const planDuringStartup = planAsText(initSpec, ['one 0 exited', 'side 0 running'], ['side']);
+  t.strictSame(planDuringStartup, ['check side'], 'the next init container waits for the startup probe of a sidecar');
 });

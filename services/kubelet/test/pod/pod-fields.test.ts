@@ -29,26 +29,26 @@ import { everyFieldPods } from './every-field-pods.js';
  */
 
 const coreTypePrefix = 'io.k8s.api.core.v1.';
-const scheduler = 'services/scheduler/src';
+const schedulerFolder = 'services/scheduler/src';
 const admissionFolder = 'services/apiserver/src/admission/plugins';
 
 /** Fields that another component implements, including their subfields, and the file that reads them. */
 const handledElsewhere: Readonly<Record<string, string>> = {
-  'PodSpec.affinity': `${scheduler}/framework/pod-info.ts`,
+  'PodSpec.affinity': `${schedulerFolder}/framework/pod-info.ts`,
   'PodSpec.automountServiceAccountToken': `${admissionFolder}/token-volume.ts`,
-  'PodSpec.preemptionPolicy': `${scheduler}/plugins/default-preemption.ts`,
+  'PodSpec.preemptionPolicy': `${schedulerFolder}/plugins/default-preemption.ts`,
   'PodSpec.priorityClassName': `${admissionFolder}/priority.ts`,
-  'PodSpec.schedulerName': `${scheduler}/scheduler.ts`,
-  'PodSpec.schedulingGates': `${scheduler}/plugins/scheduling-gates.ts`,
+  'PodSpec.schedulerName': `${schedulerFolder}/scheduler.ts`,
+  'PodSpec.schedulingGates': `${schedulerFolder}/plugins/scheduling-gates.ts`,
   'PodSpec.serviceAccount': 'packages/api/src/defaults.ts',
-  'PodSpec.tolerations': `${scheduler}/plugins/taint-toleration.ts`,
-  'PodSpec.topologySpreadConstraints': `${scheduler}/plugins/spread-constraints.ts`,
+  'PodSpec.tolerations': `${schedulerFolder}/plugins/taint-toleration.ts`,
+  'PodSpec.topologySpreadConstraints': `${schedulerFolder}/plugins/spread-constraints.ts`,
   'EphemeralVolumeSource.volumeClaimTemplate':
     'services/controller-manager/src/controllers/volumes/ephemeral-volume.ts',
 };
 
 /** Fields that have no effect on a Linux node of Kubernetes either. */
-const withoutEffect = [
+const noOpFields = [
   'ObjectFieldSelector.apiVersion',
   // seLinuxChangePolicy applies only together with SELinux options.
   'PodSecurityContext.seLinuxChangePolicy',
@@ -83,7 +83,7 @@ const unsupportedVolumes = [...objectType(`${coreTypePrefix}Volume`).keys()].fil
  * Fields that are not enforced, including their subfields. Each has an example pod and the expected Event
  * text.
  */
-const unenforced: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
+const unenforcedFields: Readonly<Record<string, readonly [Partial<PodSpec>, string]>> = {
   'PodSpec.resourceClaims': [{ resourceClaims: [{ name: 'gpu' }] }, 'resource claims'],
   'ResourceRequirements.claims': [specWithContainer({ resources: { claims: [{ name: 'gpu' }] } }), 'resource claims'],
   'Lifecycle.stopSignal': [specWithContainer({ lifecycle: { stopSignal: 'SIGINT' } }), 'stopSignal'],
@@ -135,9 +135,9 @@ const unenforcedValues: typeof rejectedValues = [
  * the kubelet runs both with the same code.
  */
 function fieldName(type: string, field: string): string {
-  const short = type.slice(coreTypePrefix.length);
-  const isShared = short === 'EphemeralContainer' && objectType(`${coreTypePrefix}Container`).has(field);
-  return `${isShared ? 'Container' : short}.${field}`;
+  const shortTypeName = type.slice(coreTypePrefix.length);
+  const isShared = shortTypeName === 'EphemeralContainer' && objectType(`${coreTypePrefix}Container`).has(field);
+  return `${isShared ? 'Container' : shortTypeName}.${field}`;
 }
 
 function collectFields(type: FieldType, fieldNames = new Set<string>()): Set<string> {
@@ -147,7 +147,7 @@ function collectFields(type: FieldType, fieldNames = new Set<string>()): Set<str
       if (isAlphaField(type.name, field)) continue; // Alpha fields are never stored.
       const name = fieldName(type.name, field.name);
       fieldNames.add(name);
-      if (!(name in handledElsewhere) && !(name in rejectedFields) && !(name in unenforced))
+      if (!(name in handledElsewhere) && !(name in rejectedFields) && !(name in unenforcedFields))
         collectFields(field.type, fieldNames);
     }
   return fieldNames;
@@ -238,8 +238,8 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
   t.ok(allFields.size > 250, 'the schema is found');
   const exemptFields = [
     ...Object.keys(handledElsewhere),
-    ...Object.keys({ ...rejectedFields, ...unenforced }),
-    ...withoutEffect,
+    ...Object.keys({ ...rejectedFields, ...unenforcedFields }),
+    ...noOpFields,
   ];
   t.strictSame(
     exemptFields.filter((name) => !allFields.has(name)),
@@ -252,18 +252,18 @@ t.test('every field of a pod is read by the kubelet, or accounted for', async (t
     t.pass('fsGroupChangePolicy is read', { skip: 'needs root' });
   }
   const accessedFields = new Set<string>();
-  const unread = () => [...allFields].filter((name) => !accessedFields.has(name) && !exemptFields.includes(name));
+  const findUnreadFields = () => [...allFields].filter((name) => !accessedFields.has(name) && !exemptFields.includes(name));
   const deadlineMs = world.clock.monotonicMs() + 10_000;
-  for (let round = 0; unread().length > 0 && world.clock.monotonicMs() < deadlineMs; round += 1) {
+  for (let round = 0; findUnreadFields().length > 0 && world.clock.monotonicMs() < deadlineMs; round += 1) {
     for (const [name, spec] of Object.entries(
       everyFieldPods(api, { directory, port, isResized: round % 2 === 1 }),
     ))
       await reconcile(name, trackReads(spec, type, accessedFields));
     await world.timers.sleep(20);
   }
-  t.strictSame(unread(), [], 'fields that nothing reads', { events: Object.fromEntries(events) });
+  t.strictSame(findUnreadFields(), [], 'fields that nothing reads', { events: Object.fromEntries(events) });
   t.strictSame(
-    withoutEffect.filter((name) => accessedFields.has(name)),
+    noOpFields.filter((name) => accessedFields.has(name)),
     [],
     'fields that are listed as without effect, but are read',
   );
@@ -290,7 +290,7 @@ t.test('a pod with a field that is not supported gets a warning, and does not st
 
 t.test('a pod with a setting that is not enforced starts with a warning', async (t) => {
   const { events, reconcile } = await startManager(t);
-  for (const [index, [spec, expectedText]] of [...Object.values(unenforced), ...unenforcedValues].entries()) {
+  for (const [index, [spec, expectedText]] of [...Object.values(unenforcedFields), ...unenforcedValues].entries()) {
     await reconcile(`warned-${index}`, { containers: [], ...specWithContainer({}), ...spec });
     t.match(events.get(`warned-${index}`)?.join(), new RegExp(`Warning NotEnforced .*${expectedText}.*Started`));
   }

@@ -100,18 +100,18 @@ t.test('restartPolicy and the exit code determine the pod phase and the restart 
 t.test('sidecars stop after the containers in reverse order, within one grace period', async (t) => {
   const kubelet = virtualKubelet();
   const initContainers = ['a', 'b'].map((name) => ({ name, image: 'x', restartPolicy: 'Always' }));
-  const slow = {
+  const stopDelays = {
     ...hollowAnnotation('stop-delay', '4s', 'main'),
     ...hollowAnnotation('stop-delay', '3s', 'b'),
   };
-  kubelet.addPod('web', { initContainers }, slow);
+  kubelet.addPod('web', { initContainers }, stopDelays);
   await kubelet.advanceTime(2_000);
   kubelet.runtime.calls.length = 0;
   const deletedAtMs = kubelet.simulation.nowMs;
   kubelet.deletePod('web', 10);
   await kubelet.advanceTime(20_000);
   t.notOk(kubelet.pod('web'));
-  const stops = kubelet.runtime.calls
+  const stopCalls = kubelet.runtime.calls
     .filter((line) => line.includes(' stop '))
     .map((line) => line.split(' '))
     .map(([ms, , name, grace]) => [
@@ -120,7 +120,7 @@ t.test('sidecars stop after the containers in reverse order, within one grace pe
       Math.round(Number(grace) / 1000),
     ]);
   // Each row has the container, the seconds since the deletion, and the remaining grace period in seconds.
-  t.strictSame(stops, [
+  t.strictSame(stopCalls, [
     ['main_0', 0, 10],
     ['b_0', 4, 6],
     ['a_0', 7, 3],

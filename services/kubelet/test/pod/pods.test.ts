@@ -4,19 +4,19 @@ import t from 'tap';
 import { RuntimeError } from '../../src/runtime/cri.js';
 import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet, world } from '../cluster.js';
 
-const trace = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
+const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
 
 t.test('status updates and events carry the trace ID of the request that created the pod', async (t) => {
   const api = new PodApi();
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
   await eventually('synced', () => kubelet.loop.synced);
-  api.putPod(shellPod('traced', 'sleep 30'), trace);
+  api.putPod(shellPod('traced', 'sleep 30'), traceparent);
   await eventually('it runs', () => mainContainerStatus(api.pod('traced'))?.state?.running !== undefined);
-  const [status] = api.writes.filter(({ request }) => request.path.endsWith('/status'));
-  t.equal(status?.request.trace?.split('-')[1], trace.split('-')[1]);
+  const [statusWrite] = api.writes.filter(({ request }) => request.path.endsWith('/status'));
+  t.equal(statusWrite?.request.trace?.split('-')[1], traceparent.split('-')[1]);
   const [eventWrite] = api.writes.filter(({ body }) => body.kind === 'Event');
-  t.equal(eventWrite?.request.trace?.split('-')[1], trace.split('-')[1]);
+  t.equal(eventWrite?.request.trace?.split('-')[1], traceparent.split('-')[1]);
 });
 
 t.test('a restarted kubelet finds running containers, and reports exits that it missed', async (t) => {
@@ -27,7 +27,7 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   api.putPod(shellPod('lives', 'echo $$; sleep 30'));
   api.putPod(shellPod('ends', 'while [ ! -e end ]; do sleep 0.05; done; exit 3', neverRestart));
   const runningStateOf = (name: string) => () => mainContainerStatus(api.pod(name))?.state?.running;
-  const started = await eventually('lives runs', runningStateOf('lives'));
+  const runningState = await eventually('lives runs', runningStateOf('lives'));
   await eventually('ends runs', runningStateOf('ends'));
   const containersBefore = await firstKubelet.runtime.ListContainers('uid-lives');
   await firstKubelet.stop();
@@ -47,7 +47,7 @@ t.test('a restarted kubelet finds running containers, and reports exits that it 
   const containersAfter = await restartedKubelet.runtime.ListContainers('uid-lives');
   t.strictSame(containersAfter, containersBefore, 'the container was not restarted');
   t.equal(mainContainerStatus(api.pod('lives'))?.restartCount, 0);
-  t.strictSame(mainContainerStatus(api.pod('lives'))?.state?.running, started);
+  t.strictSame(mainContainerStatus(api.pod('lives'))?.state?.running, runningState);
 });
 
 t.test('container starts are counted and measured', async (t) => {
@@ -66,9 +66,9 @@ t.test('container starts are counted and measured', async (t) => {
   await eventually('looked', () => metricValue('kubelet_pleg_relist_duration_seconds_count') > 0);
   const initContainers = [{ name: 'init', image: 'busybox', command: ['true'] }];
   api.putPod(shellPod('counted', 'exec sleep 30', { initContainers }));
-  const started = 'kubelet_started_containers_total{container_type=';
-  await eventually('main is counted', () => metricValue(`${started}"container"}`) === 1);
-  t.equal(metricValue(`${started}"init_container"}`), 1);
+  const startedMetricPrefix = 'kubelet_started_containers_total{container_type=';
+  await eventually('main is counted', () => metricValue(`${startedMetricPrefix}"container"}`) === 1);
+  t.equal(metricValue(`${startedMetricPrefix}"init_container"}`), 1);
   t.equal(metricValue('kubelet_started_pods_total'), 1);
   await eventually('told', () => metricValue('kubelet_pod_start_duration_seconds_count') === 1);
   t.ok(metricValue('kubelet_pod_worker_duration_seconds_count{operation_type="sync"}') > 0);
@@ -167,10 +167,10 @@ t.test('a container whose status cannot be read right after its start has not fa
   const kubelet = await startKubelet(freshDirectory(), api);
   t.teardown(() => kubelet.destroy());
   const { runtime } = kubelet;
-  const status = runtime.ContainerStatus.bind(runtime);
+  const realContainerStatus = runtime.ContainerStatus.bind(runtime);
   let failedCalls = 0;
   runtime.ContainerStatus = async (id) => {
-    if (failedCalls > 0) return status(id);
+    if (failedCalls > 0) return realContainerStatus(id);
     failedCalls += 1;
     throw new RuntimeError('context deadline exceeded');
   };

@@ -5,7 +5,7 @@ import { toLinuxResources } from '../../src/pod/containers/linux-config.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
 /** Tests in-place resize (KEP-1287) in virtual time: allocated, actuated and reported resources. */
-const withRequests = (cpu: string, memory = '64Mi', overrides: object = {}) => ({
+const specWithRequests = (cpu: string, memory = '64Mi', overrides: object = {}) => ({
   containers: [
     { name: 'main', image: 'web', resources: { requests: { cpu, memory }, limits: { memory } }, ...overrides },
   ],
@@ -17,13 +17,13 @@ const nodeResources = { cpu: '2', memory: '1Gi' };
 
 t.test('a resize with enough room is applied without a restart, and the status shows it', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
-  kubelet.addPod('web', withRequests('500m'));
+  kubelet.addPod('web', specWithRequests('500m'));
   await kubelet.advanceTime(1_000);
   t.match(mainStatus(kubelet.pod('web')), {
     allocatedResources: { cpu: '500m', memory: '64Mi' },
     resources: { requests: { cpu: '500m', memory: '64Mi' }, limits: { memory: '64Mi' } },
   });
-  kubelet.updatePod('web', withRequests('1500m', '128Mi'));
+  kubelet.updatePod('web', specWithRequests('1500m', '128Mi'));
   await kubelet.advanceTime(1_000);
   const containerStatus = mainStatus(kubelet.pod('web'));
   t.match(containerStatus, {
@@ -43,9 +43,9 @@ t.test('a resize with enough room is applied without a restart, and the status s
 
 t.test('a resize beyond the capacity of the node is Infeasible; the pod continues', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
-  kubelet.addPod('web', withRequests('500m'));
+  kubelet.addPod('web', specWithRequests('500m'));
   await kubelet.advanceTime(1_000);
-  kubelet.updatePod('web', withRequests('3'));
+  kubelet.updatePod('web', specWithRequests('3'));
   await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'PodResizePending'), {
     status: 'True',
@@ -54,7 +54,7 @@ t.test('a resize beyond the capacity of the node is Infeasible; the pod continue
   });
   t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '500m' } });
   t.notOk(kubelet.runtime.calls.some((line) => line.includes(' update ')));
-  kubelet.updatePod('web', withRequests('600m'));
+  kubelet.updatePod('web', specWithRequests('600m'));
   await kubelet.advanceTime(1_000);
   t.equal(conditionOf(kubelet.pod('web'), 'PodResizePending'), undefined, 'the condition is removed');
   t.match(mainStatus(kubelet.pod('web')), { allocatedResources: { cpu: '600m' } });
@@ -63,10 +63,10 @@ t.test('a resize beyond the capacity of the node is Infeasible; the pod continue
 
 t.test('a resize is Deferred until another pod frees the required resources', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
-  kubelet.addPod('web', withRequests('500m'));
-  kubelet.addPod('other', withRequests('1'));
+  kubelet.addPod('web', specWithRequests('500m'));
+  kubelet.addPod('other', specWithRequests('1'));
   await kubelet.advanceTime(1_000);
-  kubelet.updatePod('web', withRequests('1500m'));
+  kubelet.updatePod('web', specWithRequests('1500m'));
   await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'PodResizePending'), {
     reason: 'Deferred',
@@ -85,12 +85,12 @@ t.test(
     for (const restartPolicy of ['Always', 'OnFailure']) {
       const kubelet = virtualKubelet(nodeResources);
       const resizePolicy = [{ resourceName: 'memory', restartPolicy: 'RestartContainer' }];
-      kubelet.addPod('web', { ...withRequests('500m', '64Mi', { resizePolicy }), restartPolicy });
+      kubelet.addPod('web', { ...specWithRequests('500m', '64Mi', { resizePolicy }), restartPolicy });
       await kubelet.advanceTime(1_000);
-      kubelet.updatePod('web', withRequests('700m', '64Mi', { resizePolicy }));
+      kubelet.updatePod('web', specWithRequests('700m', '64Mi', { resizePolicy }));
       await kubelet.advanceTime(1_000);
       t.equal(mainStatus(kubelet.pod('web'))?.restartCount, 0, 'a CPU change needs no restart');
-      kubelet.updatePod('web', withRequests('700m', '96Mi', { resizePolicy }));
+      kubelet.updatePod('web', specWithRequests('700m', '96Mi', { resizePolicy }));
       await kubelet.advanceTime(1_000);
       t.match(mainStatus(kubelet.pod('web')), {
         restartCount: 1,
@@ -106,10 +106,10 @@ t.test(
 
 t.test('if the runtime cannot resize, the resize stays in progress with its error', async (t) => {
   const kubelet = virtualKubelet(nodeResources);
-  kubelet.addPod('web', withRequests('500m'));
+  kubelet.addPod('web', specWithRequests('500m'));
   await kubelet.advanceTime(1_000);
   kubelet.runtime.resizeError = 'no such cgroup';
-  kubelet.updatePod('web', withRequests('700m'));
+  kubelet.updatePod('web', specWithRequests('700m'));
   await kubelet.advanceTime(1_000);
   t.match(conditionOf(kubelet.pod('web'), 'PodResizeInProgress'), {
     status: 'True',

@@ -5,7 +5,7 @@ t.test('close() waits for in-flight operations; later operations never start or 
   const operations = new PendingOperations();
   const events: string[] = [];
   let finishSlowOperation = () => {};
-  const slow = operations.run(async () => {
+  const slowOperation = operations.run(async () => {
     await new Promise<void>((done) => {
       finishSlowOperation = done;
     });
@@ -16,7 +16,7 @@ t.test('close() waits for in-flight operations; later operations never start or 
   const lateOperation = operations.run(async () => events.push('begun after')).then(() => events.push('answered'));
   await t.rejects(failingOperation, /no such image/);
   finishSlowOperation();
-  await Promise.all([slow, closePromise]);
+  await Promise.all([slowOperation, closePromise]);
   await Promise.race([lateOperation, new Promise((done) => setImmediate(done))]);
   t.strictSame(events, ['begun before', 'closed']);
 });

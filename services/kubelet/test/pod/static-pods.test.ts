@@ -36,35 +36,35 @@ async function setUp() {
   const changedKeys: string[] = [];
   const onChange = (podKey: string) => void changedKeys.push(podKey);
   const options = { world, log, client, nodeName: 'node-1', directory: '/manifests', pods, onChange };
-  const statics = new StaticPods(options);
+  const staticPods = new StaticPods(options);
   const advance = async (ms: number) => {
     simulation.schedule(ms, () => {});
     await simulation.run({ untilMs: simulation.nowMs + ms });
   };
   /** Advances virtual time so that a simulated disk operation can complete. */
-  const awaitDisk = async (work: Promise<unknown>) => {
+  const awaitDisk = async (operation: Promise<unknown>) => {
     await advance(100);
-    await work;
+    await operation;
   };
   await awaitDisk(world.disk.makeDirectory('/manifests'));
   const writeManifest = (name: string, text: string) =>
     awaitDisk(world.disk.writeFileAtomic(`/manifests/${name}`, text));
   const removeManifest = (name: string) => awaitDisk(world.disk.remove(`/manifests/${name}`));
-  return { options, api, pods, statics, changedKeys, advance: advance, writeManifest, removeManifest, warnings, disk: world.disk };
+  return { options, api, pods, staticPods, changedKeys, advance: advance, writeManifest, removeManifest, warnings, disk: world.disk };
 }
 
 t.test(
   'a manifest defines a pod even without an apiserver; its mirror pod is created once the API is up',
   async (t) => {
-    const { api, pods, statics, changedKeys, advance: advance, writeManifest } = await setUp();
+    const { api, pods, staticPods, changedKeys, advance: advance, writeManifest } = await setUp();
     api.injectError = () => 503;
     pods.start();
     await writeManifest('web.yaml', manifestWithImage('one'));
     await writeManifest('notes.txt', 'not for us');
-    statics.start();
+    staticPods.start();
     await advance(3_000);
     t.strictSame(changedKeys, [staticPodKey]);
-    const pod = statics.get(staticPodKey);
+    const pod = staticPods.get(staticPodKey);
     t.match(pod, {
       metadata: { name: 'web-node-1', namespace: 'default', labels: { app: 'web' } },
       spec: {
@@ -85,68 +85,68 @@ t.test(
     const mirrorUid = api.pod(mirrorPodName)?.metadata.uid ?? '';
     t.not(mirrorUid, pod?.metadata.uid);
     t.equal(
-      statics.runtimeUid(mirrorUid),
+      staticPods.runtimeUid(mirrorUid),
       pod?.metadata.uid,
       'the mirror pod UID resolves to the static pod',
     );
-    t.equal(statics.runtimeUid('other'), 'other');
-    statics.stop();
+    t.equal(staticPods.runtimeUid('other'), 'other');
+    staticPods.stop();
     pods.stop();
   },
 );
 
 t.test('a deleted mirror pod is recreated without restarting the static pod', async (t) => {
-  const { api, pods, statics, changedKeys, advance: advance, writeManifest } = await setUp();
+  const { api, pods, staticPods, changedKeys, advance: advance, writeManifest } = await setUp();
   pods.start();
   await writeManifest('web.yaml', manifestWithImage('one'));
-  statics.start();
+  staticPods.start();
   await advance(5_000);
   api.changePod(mirrorPodName, (mirror) => ({ ...mirror, status: { phase: 'Running' } }));
   await advance(100);
-  t.equal(statics.get(staticPodKey)?.status?.phase, 'Running');
+  t.equal(staticPods.get(staticPodKey)?.status?.phase, 'Running');
   api.deletePod(mirrorPodName, 0);
   await advance(100);
-  t.equal(statics.get(staticPodKey)?.metadata.deletionTimestamp, undefined);
+  t.equal(staticPods.get(staticPodKey)?.metadata.deletionTimestamp, undefined);
   await advance(5_000);
   t.ok(api.pod(mirrorPodName));
   t.equal(api.pod(mirrorPodName)?.metadata.deletionTimestamp, undefined);
   t.strictSame(changedKeys, [staticPodKey], 'the static pod has not changed');
-  statics.stop();
+  staticPods.stop();
   pods.stop();
 });
 
 t.test('editing a manifest replaces the pod, and removing it deletes the mirror pod', async (t) => {
-  const { api, pods, statics, changedKeys, advance: advance, writeManifest, removeManifest } = await setUp();
+  const { api, pods, staticPods, changedKeys, advance: advance, writeManifest, removeManifest } = await setUp();
   pods.start();
   await writeManifest('web.yaml', manifestWithImage('one'));
-  statics.start();
+  staticPods.start();
   await advance(5_000);
-  const firstUid = statics.get(staticPodKey)?.metadata.uid;
+  const firstUid = staticPods.get(staticPodKey)?.metadata.uid;
   await writeManifest('web.yaml', manifestWithImage('two'));
   await advance(5_000);
-  const secondPod = statics.get(staticPodKey);
+  const secondPod = staticPods.get(staticPodKey);
   t.not(secondPod?.metadata.uid, firstUid);
   t.equal(api.pod(mirrorPodName)?.spec?.containers[0]?.image, 'two');
   await writeManifest('web.yaml', 'kind: [broken');
   await advance(5_000);
-  t.equal(statics.get(staticPodKey), undefined, 'an invalid file defines no pod');
+  t.equal(staticPods.get(staticPodKey), undefined, 'an invalid file defines no pod');
   await writeManifest('web.yaml', manifestWithImage('two'));
   await advance(5_000);
-  t.equal(statics.get(staticPodKey)?.metadata.uid, secondPod?.metadata.uid, 'identical contents give the same UID');
+  t.equal(staticPods.get(staticPodKey)?.metadata.uid, secondPod?.metadata.uid, 'identical contents give the same UID');
   await removeManifest('web.yaml');
   await advance(2_000);
-  t.equal(statics.get(staticPodKey), undefined);
+  t.equal(staticPods.get(staticPodKey), undefined);
   await advance(3_000);
   t.equal(api.pod(mirrorPodName), undefined);
   t.equal(changedKeys.length, 5);
-  statics.stop();
+  staticPods.stop();
   pods.stop();
 });
 
 t.test(
   'all files except dotfiles are read; an invalid file is logged once and does not affect the others',
   async (t) => {
-    const { api, pods, statics, changedKeys, advance, writeManifest, warnings, disk } = await setUp();
+    const { api, pods, staticPods, changedKeys, advance, writeManifest, warnings, disk } = await setUp();
     const manifestNamed = (pod: string, image = 'nginx') =>
       manifestWithImage(image).replace('name: web', `name: ${pod}`);
     void disk.makeDirectory('/manifests/folder');
@@ -160,7 +160,7 @@ t.test(
     await writeManifest('web.yaml', manifestWithImage('new'));
     api.injectError = (_method, path) => (path.includes('/namespaces/absent/') ? 404 : undefined);
     pods.start();
-    statics.start();
+    staticPods.start();
     await advance(10_000);
     t.strictSame(
       changedKeys,
@@ -175,7 +175,7 @@ t.test(
       /^\/manifests\/folder: not a regular file/,
       /^\/manifests\/web\.bak: another file defines the pod default\/web-node-1/,
     ]);
-    statics.stop();
+    staticPods.stop();
     pods.stop();
   },
 );
@@ -183,11 +183,11 @@ t.test(
 t.test(
   'a static pod waits only briefly for its status write, because the API may depend on the pod',
   async (t) => {
-    const { options, api, statics, advance, writeManifest } = await setUp();
+    const { options, api, staticPods, advance, writeManifest } = await setUp();
     await writeManifest('web.yaml', manifestWithImage('one'));
-    statics.start();
+    staticPods.start();
     await advance(3_000);
-    statics.stop();
+    staticPods.stop();
     const requests = t.capture(api, 'request', api.request);
     const runtime = { ListContainers: async () => [] };
     const reporter = new StatusReporter({
@@ -197,7 +197,7 @@ t.test(
       pendingResizeOf: () => undefined,
     });
     const memory = { knownSinceMs: 0, containers: new Map(), terminationMessages: new Map() };
-    for (const pod of [statics.get(staticPodKey) ?? []].flat()) await reporter.report(pod, memory, undefined);
+    for (const pod of [staticPods.get(staticPodKey) ?? []].flat()) await reporter.report(pod, memory, undefined);
     t.match(requests(), [{ args: [{ method: 'PATCH', deadlineMs: 3_000 }] }]);
   },
 );
@@ -207,7 +207,7 @@ t.test(
   async (t) => {
     const { options, writeManifest, advance, warnings } = await setUp();
     await writeManifest('web.yaml', manifestWithImage('web, envFrom: [{ secretRef: { name: a } }]'));
-    for (const [minor, isStrict, pods, warned] of [
+    for (const [minor, isStrict, pods, warningCount] of [
       [34, false, 1, 1],
       [34, true, 0, 2],
       [37, false, 1, 3],
@@ -216,7 +216,7 @@ t.test(
       const world = { ...options.world, kubernetesVersion: { minor, isStrict } };
       const pendingRead = new StaticPodFolder({ ...options, world }).read('/manifests');
       await advance(1_000);
-      t.strictSame([(await pendingRead).size, warnings.length], [pods, warned]);
+      t.strictSame([(await pendingRead).size, warnings.length], [pods, warningCount]);
     }
     t.match(warnings[1], 'static pods may not reference secrets');
   },

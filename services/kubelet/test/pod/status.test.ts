@@ -42,7 +42,7 @@ function makeContainerRun(name: string, attempt: number, exitCode?: number): Con
 }
 
 const startedAndReady: Partial<ContainerView> = { started: true, ready: true };
-function status(
+function computeStatus(
   inputPod: Pod,
   views: Readonly<Record<string, Partial<ContainerView>>>,
   overrides: object = {},
@@ -86,7 +86,7 @@ const finishedConditions = (reason: string) => [
   `ContainersReady=False ${reason}`,
   'PodScheduled=True',
 ];
-const terminated = (name: string, attempt: number, exitCode: number) => ({
+const terminatedState = (name: string, attempt: number, exitCode: number) => ({
   terminated: {
     exitCode,
     reason: exitCode === 0 ? 'Completed' : 'Error',
@@ -97,7 +97,7 @@ const terminated = (name: string, attempt: number, exitCode: number) => ({
 });
 
 t.test('the status of a pod before any container has started', async (t) => {
-  const result = status(makePod(), {});
+  const result = computeStatus(makePod(), {});
   t.equal(result.phase, 'Pending');
   t.strictSame(conditionLines(result), unreadyConditions('c'));
   t.strictSame(result.containerStatuses, [
@@ -116,7 +116,7 @@ t.test('the status of a pod before any container has started', async (t) => {
 
 t.test('in a cluster with both IP families, the status has both addresses', async (t) => {
   const overrides = { additionalPodIps: ['fd00:1::2'], additionalHostIps: ['fd00:1::1'] };
-  const { podIP, podIPs, hostIPs } = status(makePod(), {}, overrides);
+  const { podIP, podIPs, hostIPs } = computeStatus(makePod(), {}, overrides);
   t.strictSame(
     [podIP, podIPs, hostIPs],
     ['10.0.0.2', [{ ip: '10.0.0.2' }, { ip: 'fd00:1::2' }], [{ ip: '10.0.0.1' }, { ip: 'fd00:1::1' }]],
@@ -126,7 +126,7 @@ t.test('in a cluster with both IP families, the status has both addresses', asyn
 });
 
 t.test('the status of a running pod', async (t) => {
-  const result = status(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } });
+  const result = computeStatus(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } });
   t.strictSame(result, {
     qosClass: 'BestEffort',
     phase: 'Running',
@@ -156,19 +156,19 @@ t.test('the status of a running pod', async (t) => {
 });
 
 t.test('after a restart, the previous run is lastState', async (t) => {
-  const result = status(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 1), makeContainerRun('c', 0, 1)] } });
+  const result = computeStatus(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 1), makeContainerRun('c', 0, 1)] } });
   t.match(result.containerStatuses?.[0], {
     ready: true,
     restartCount: 1,
     state: { running: { startedAt: timestampAt(11) } },
-    lastState: terminated('c', 0, 1),
+    lastState: terminatedState('c', 0, 1),
   });
 });
 
 t.test('the status of a container in CrashLoopBackOff', async (t) => {
   const message = 'back-off 10s restarting failed container=c pod=p_default(u)';
   const waiting = { reason: 'CrashLoopBackOff', message };
-  const result = status(makePod(), { c: { runs: [makeContainerRun('c', 2, 1), makeContainerRun('c', 1, 1)], waiting } });
+  const result = computeStatus(makePod(), { c: { runs: [makeContainerRun('c', 2, 1), makeContainerRun('c', 1, 1)], waiting } });
   t.equal(result.phase, 'Running');
   t.strictSame(conditionLines(result), unreadyConditions('c'));
   t.match(result.containerStatuses?.[0], {
@@ -176,14 +176,14 @@ t.test('the status of a container in CrashLoopBackOff', async (t) => {
     started: false,
     restartCount: 2,
     state: { waiting },
-    lastState: terminated('c', 2, 1),
+    lastState: terminatedState('c', 2, 1),
   });
 });
 
 t.test('the status of a container whose image is missing', async (t) => {
   for (const reason of ['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull']) {
     const waiting = { reason, message: 'why' };
-    const result = status(makePod(), { c: { waiting } });
+    const result = computeStatus(makePod(), { c: { waiting } });
     t.equal(result.phase, 'Pending', reason);
     t.strictSame(conditionLines(result), unreadyConditions('c'));
     t.strictSame(result.containerStatuses?.[0]?.state, { waiting });
@@ -192,7 +192,7 @@ t.test('the status of a container whose image is missing', async (t) => {
 });
 
 t.test('the status of exited containers depends on the restart policy', async (t) => {
-  const table = [
+  const cases = [
     ['Never', 0, 'Succeeded', finishedConditions('PodCompleted')],
     ['OnFailure', 0, 'Succeeded', finishedConditions('PodCompleted')],
     ['Never', 3, 'Failed', finishedConditions('PodFailed')],
@@ -201,18 +201,18 @@ t.test('the status of exited containers depends on the restart policy', async (t
     ['OnFailure', 3, 'Running', unreadyConditions('c')],
     ['Always', 0, 'Running', unreadyConditions('c')],
   ] as const;
-  for (const [policy, exitCode, phase, conditions] of table) {
-    const result = status(makePod({ policy }), { c: { runs: [makeContainerRun('c', 0, exitCode)] } });
+  for (const [policy, exitCode, phase, conditions] of cases) {
+    const result = computeStatus(makePod({ policy }), { c: { runs: [makeContainerRun('c', 0, exitCode)] } });
     t.equal(result.phase, phase, `${policy} ${exitCode}`);
     t.strictSame(conditionLines(result), conditions, `${policy} ${exitCode}`);
-    t.strictSame(result.containerStatuses?.[0]?.state, terminated('c', 0, exitCode));
+    t.strictSame(result.containerStatuses?.[0]?.state, terminatedState('c', 0, exitCode));
     t.equal(result.containerStatuses?.[0]?.ready, false);
   }
 });
 
 t.test('a pod is Running but not ready after one of its two containers exits', async (t) => {
   const twoContainerPod = makePod({ policy: 'Never', containerNames: ['a', 'b'] });
-  const result = status(twoContainerPod, {
+  const result = computeStatus(twoContainerPod, {
     a: { runs: [makeContainerRun('a', 0, 1)] },
     b: { ...startedAndReady, runs: [makeContainerRun('b', 0)] },
   });
@@ -225,7 +225,7 @@ t.test('init containers run first', async (t) => {
     { name: 'i', image: 'busybox' },
     { name: 'j', image: 'busybox' },
   ];
-  const result = status(makePod({ init }), {
+  const result = computeStatus(makePod({ init }), {
     i: { runs: [makeContainerRun('i', 0, 0)] },
     j: { runs: [makeContainerRun('j', 0)], started: true },
   });
@@ -234,9 +234,9 @@ t.test('init containers run first', async (t) => {
     conditionLines(result)[1],
     'Initialized=False ContainersNotInitialized (containers with incomplete status: [j])',
   );
-  t.match(result.initContainerStatuses?.[0], { ready: true, state: terminated('i', 0, 0) });
+  t.match(result.initContainerStatuses?.[0], { ready: true, state: terminatedState('i', 0, 0) });
   t.strictSame(result.containerStatuses?.[0]?.state, { waiting: { reason: 'PodInitializing' } });
-  const failedStatus = status(makePod({ init, policy: 'Never' }), { i: { runs: [makeContainerRun('i', 0, 1)] } });
+  const failedStatus = computeStatus(makePod({ init, policy: 'Never' }), { i: { runs: [makeContainerRun('i', 0, 1)] } });
   t.equal(failedStatus.phase, 'Failed');
 });
 
@@ -244,11 +244,11 @@ t.test('a sidecar that exits later makes the pod unready, not uninitialized', as
   const init = [{ name: 's', image: 'busybox', restartPolicy: 'Always' }];
   const c = { ...startedAndReady, runs: [makeContainerRun('c', 0)] };
   t.strictSame(
-    conditionLines(status(makePod({ init }), { s: { ...startedAndReady, runs: [makeContainerRun('s', 0)] }, c })),
+    conditionLines(computeStatus(makePod({ init }), { s: { ...startedAndReady, runs: [makeContainerRun('s', 0)] }, c })),
     healthyConditions,
   );
   for (const policy of ['Always', 'Never']) {
-    const result = status(makePod({ init, policy }), { s: { runs: [makeContainerRun('s', 0, 1)] }, c });
+    const result = computeStatus(makePod({ init, policy }), { s: { runs: [makeContainerRun('s', 0, 1)] }, c });
     t.equal(result.phase, 'Running', policy);
     t.strictSame(conditionLines(result), unreadyConditions('s'), policy);
   }
@@ -256,15 +256,15 @@ t.test('a sidecar that exits later makes the pod unready, not uninitialized', as
 
 t.test('the status of a pod that its kubelet has terminated', async (t) => {
   const failed = { reason: 'DeadlineExceeded', message: 'too long' };
-  const result = status(makePod(), { c: { runs: [makeContainerRun('c', 0, 143)] } }, { failed });
+  const result = computeStatus(makePod(), { c: { runs: [makeContainerRun('c', 0, 143)] } }, { failed });
   t.match(result, { phase: 'Failed', reason: 'DeadlineExceeded', message: 'too long' });
   t.strictSame(conditionLines(result), finishedConditions('PodFailed'));
 });
 
 t.test('a condition keeps its transition time while its status stays the same', async (t) => {
-  const firstStatus = status(makePod(), { c: { runs: [makeContainerRun('c', 0)], started: true } });
+  const firstStatus = computeStatus(makePod(), { c: { runs: [makeContainerRun('c', 0)], started: true } });
   const storedPod = { ...makePod(), status: firstStatus };
-  const result = status(storedPod, { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } }, { nowMs: msAt(40) });
+  const result = computeStatus(storedPod, { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } }, { nowMs: msAt(40) });
   const transitionTimes = Object.fromEntries(
     (result.conditions ?? []).map(({ type, lastTransitionTime }) => [type, lastTransitionTime]),
   );
@@ -288,7 +288,7 @@ t.test(
     const storedPod = {
       status: { conditions: storedConditions, podIPs: [{ ip: '10.0.0.9' }], hostIPs: [{ ip: '10.9.9.9' }] },
     };
-    const result = status(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } });
+    const result = computeStatus(makePod(), { c: { ...startedAndReady, runs: [makeContainerRun('c', 0)] } });
     const patchedPod = strategicMergePatch(podKind.schema, storedPod, { status: statusPatch(result) });
     const { conditions, podIPs, hostIPs } = (patchedPod as { status: PodStatus }).status;
     t.strictSame(podIPs, result.podIPs);
@@ -303,12 +303,12 @@ t.test(
 );
 
 t.test('durations are written in Go format', async (t) => {
-  const table = { 10: '10s', 80: '1m20s', 160: '2m40s', 300: '5m0s', 3601: '1h0m1s' };
-  for (const [seconds, text] of Object.entries(table)) t.equal(formatGoDuration(Number(seconds) * secondMs), text);
+  const cases = { 10: '10s', 80: '1m20s', 160: '2m40s', 300: '5m0s', 3601: '1h0m1s' };
+  for (const [seconds, text] of Object.entries(cases)) t.equal(formatGoDuration(Number(seconds) * secondMs), text);
 });
 
 t.test('a status and its conditions report observedGeneration', async (t) => {
-  const result = status({ ...makePod(), metadata: { name: 'p', generation: 3 } }, {});
+  const result = computeStatus({ ...makePod(), metadata: { name: 'p', generation: 3 } }, {});
   t.strictSame(
     new Set([result, ...(result.conditions ?? [])].map((part) => part.observedGeneration)),
     new Set([3]),

@@ -3,7 +3,7 @@
 
 import { existsSync } from 'node:fs';
 import t from 'tap';
-import { separateHostPath } from '../../src/pod/volumes/host-path.adapter.js';
+import { redirectHostPath } from '../../src/pod/volumes/host-path.adapter.js';
 import { virtualKubelet } from '../virtual-kubelet.js';
 
 t.test("probes follow Kubernetes' schedule in a strict cluster", async (t) => {
@@ -40,19 +40,19 @@ t.test('a liveness probe keeps its schedule when the container restarts', async 
   t.equal(kubelet.pod('web')?.status?.containerStatuses?.[0]?.restartCount, 1);
   const probeOffsetsSeconds = probeTimesMs.map((atMs) => Math.round((atMs - (probeTimesMs[0] ?? 0)) / 1_000));
   t.strictSame(probeOffsetsSeconds, [0, 10, 20, 30, 40, 50]);
-  const status = () => kubelet.pod('web')?.status?.containerStatuses?.[0];
+  const containerStatus = () => kubelet.pod('web')?.status?.containerStatuses?.[0];
   await kubelet.advanceTime(66_000);
-  t.equal(status()?.restartCount, 4, 'no restart delay if the container ran longer than its back-off');
+  t.equal(containerStatus()?.restartCount, 4, 'no restart delay if the container ran longer than its back-off');
   await kubelet.advanceTime(60_000);
-  t.strictSame([status()?.restartCount, status()?.state?.waiting?.reason], [4, 'CrashLoopBackOff']);
+  t.strictSame([containerStatus()?.restartCount, containerStatus()?.state?.waiting?.reason], [4, 'CrashLoopBackOff']);
   kubelet.stop();
 });
 
 t.test('each node has a separate directory for a new hostPath', async (t) => {
   const root = t.testdir({ existing: {} });
-  const separate = await separateHostPath(`${root}/data`, 'DirectoryOrCreate', `${root}/node-1`);
-  t.equal(separate, `${root}/node-1/host-paths${root}/data`);
-  t.strictSame([existsSync(separate), existsSync(`${root}/data`)], [true, false]);
-  t.equal(await separateHostPath(`${root}/existing`, '', `${root}/node-1`), `${root}/existing`);
-  t.equal(await separateHostPath(`${root}/data`, 'Directory', `${root}/node-1`), `${root}/data`);
+  const perNodePath = await redirectHostPath(`${root}/data`, 'DirectoryOrCreate', `${root}/node-1`);
+  t.equal(perNodePath, `${root}/node-1/host-paths${root}/data`);
+  t.strictSame([existsSync(perNodePath), existsSync(`${root}/data`)], [true, false]);
+  t.equal(await redirectHostPath(`${root}/existing`, '', `${root}/node-1`), `${root}/existing`);
+  t.equal(await redirectHostPath(`${root}/data`, 'Directory', `${root}/node-1`), `${root}/data`);
 });

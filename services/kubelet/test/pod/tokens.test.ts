@@ -53,9 +53,9 @@ async function setUp() {
 
 t.test('a token is requested once, bound to the pod, and renewed after 80% of its lifetime', async (t) => {
   const { api, tokens, advanceSeconds: advance } = await setUp();
-  const source = { audience: 'vault', expirationSeconds: 1000 };
+  const projection = { audience: 'vault', expirationSeconds: 1000 };
   t.equal(tokens.refreshInMs('pod-uid'), Number.POSITIVE_INFINITY, 'no token, nothing to renew');
-  t.equal(await tokens.get(pod, source), 'token-1');
+  t.equal(await tokens.get(pod, projection), 'token-1');
   t.strictSame(api.requests[0], {
     path: '/api/v1/namespaces/team/serviceaccounts/runner/token',
     body: {
@@ -70,13 +70,13 @@ t.test('a token is requested once, bound to the pod, and renewed after 80% of it
   });
   t.equal(tokens.refreshInMs('pod-uid'), 800_000);
   await advance(799);
-  t.equal(await tokens.get(pod, source), 'token-1');
+  t.equal(await tokens.get(pod, projection), 'token-1');
   await advance(1);
   t.equal(tokens.refreshInMs('pod-uid'), 0);
-  t.equal(await tokens.get(pod, source), 'token-2');
+  t.equal(await tokens.get(pod, projection), 'token-2');
   t.equal(tokens.refreshInMs('pod-uid'), 800_000);
   tokens.forget('pod-uid');
-  t.equal(await tokens.get(pod, source), 'token-3', 'forget() drops the cached token');
+  t.equal(await tokens.get(pod, projection), 'token-3', 'forget() drops the cached token');
 });
 
 t.test('tokens for several audiences are separate, and the earliest expiry sets the refresh', async (t) => {
@@ -95,17 +95,17 @@ t.test('a long-lived token is renewed after a day', async (t) => {
 
 t.test('a token that cannot be renewed is used until it expires', async (t) => {
   const { api, tokens, advanceSeconds: advance } = await setUp();
-  const source = { expirationSeconds: 1000 };
-  await tokens.get(pod, source);
+  const projection = { expirationSeconds: 1000 };
+  await tokens.get(pod, projection);
   api.setUnavailable(true);
   await advance(900);
-  t.equal(await tokens.get(pod, source), 'token-1');
+  t.equal(await tokens.get(pod, projection), 'token-1');
   t.equal(api.requests.length, 2);
   t.equal(tokens.refreshInMs('pod-uid'), 10_000, 'the renewal is retried after 10 s');
-  t.equal(await tokens.get(pod, source), 'token-1');
+  t.equal(await tokens.get(pod, projection), 'token-1');
   t.equal(api.requests.length, 2, 'the renewal is not retried on every call');
   await advance(101);
-  await t.rejects(tokens.get(pod, source), ApiError);
+  await t.rejects(tokens.get(pod, projection), ApiError);
   api.setUnavailable(false);
-  t.equal(await tokens.get(pod, source), 'token-4');
+  t.equal(await tokens.get(pod, projection), 'token-4');
 });

@@ -18,7 +18,7 @@ import type { EnvSources } from '../../src/pod/sources/env.js';
 import { mountsOf } from '../../src/pod/spec.js';
 import { findNewestLogFiles, NodeLogs } from '../../src/pod/volumes/node-logs.adapter.js';
 import { setUpVolumes } from '../../src/pod/volumes/volumes.js';
-import { varLogReader } from '../../src/streaming/var-log.js';
+import { createVarLogReader } from '../../src/streaming/var-log.js';
 import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet } from '../cluster.js';
 
 const world = createRealWorld({ host: 'volumes-test' });
@@ -371,7 +371,7 @@ t.test(
     t.match(await readdir(`${directory}/var/log/containers`), [/^web_default_main-[0-9a-f]{64}\.log$/]);
     await new NodeLogs().update([], [sandbox], [run]);
     t.strictSame((await readdir(`${directory}/var/log`, { recursive: true })).sort(), ['containers', 'pods']);
-    const readVarLog = varLogReader(world, () => findNewestLogFiles([sandbox], [run]));
+    const readVarLog = createVarLogReader(world, () => findNewestLogFiles([sandbox], [run]));
     t.strictSame(await readVarLog('pods'), ['default_web_u/'], 'the /logs endpoint needs no collector');
     t.strictSame(await readVarLog(''), ['containers/', 'pods/']);
     t.equal(await readVarLog('pods/default_web'), undefined);

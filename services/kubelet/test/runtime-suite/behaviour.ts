@@ -19,7 +19,7 @@ export interface Behaviour {
   readonly createRejectedPod?: (
     node: TestNode,
     name: string,
-  ) => { readonly events: () => string[]; until: TestPodUntil };
+  ) => { readonly events: () => string[]; until: WaitUntil };
 }
 
-type TestPodUntil = <T>(description: string, check: () => T | undefined | false) => Promise<T>;
+type WaitUntil = <T>(description: string, check: () => T | undefined | false) => Promise<T>;

@@ -6,7 +6,7 @@ import { missingPrograms } from '@kubelab/world/missing-programs';
 import { writeAppImage } from './app-image.js';
 import { writeOciLayout } from './oci-layout.js';
 
-const startWaitMs = 30_000;
+const startTimeoutMs = 30_000;
 const cniPluginDirectory = '/usr/lib/cni';
 const busyboxPath = '/bin/busybox';
 /** Programs that the test needs, with their Debian packages. */
@@ -66,7 +66,7 @@ export async function startContainerd(directory: string, podCidr: string): Promi
   });
   const daemonExit = new Promise((resolve) => daemon.once('exit', resolve));
   for (let waitedMs = 0; !existsSync(socket); waitedMs += 50) {
-    if (waitedMs > startWaitMs || daemon.exitCode !== null) throw new Error('containerd did not start');
+    if (waitedMs > startTimeoutMs || daemon.exitCode !== null) throw new Error('containerd did not start');
     await sleep(50);
   }
   try {

@@ -11,7 +11,7 @@ import { tearDownNamespaceNode } from '../../src/runtime/namespace/end-node.js';
 import { NamespaceRuntime } from '../../src/runtime/namespace/runtime.js';
 import { ProcessRuntime } from '../../src/runtime/process/runtime.js';
 import { RemoteRuntime } from '../../src/runtime/remote/runtime.js';
-import { freshDirectory, log, PodApi, startKubeletOn, type TestKubelet, world } from '../cluster.js';
+import { freshDirectory, log, PodApi, startKubeletWithRuntime, type TestKubelet, world } from '../cluster.js';
 import { writeAppImage } from './app-image.js';
 import { type Containerd, startContainerd } from './containerd.js';
 
@@ -102,7 +102,7 @@ export class TestNode {
     if (runtimeName !== 'process') writeAppImage(`${directory}/images/app`);
     const subnetOctet = 1 + world.random.int(250);
     const openRuntime = (nodeDirectory: string) => runtimeFactories[runtimeName](nodeDirectory, subnetOctet, ociRuntime);
-    const kubelet = await startKubeletOn(openRuntime, directory, api, restartBackoffMs);
+    const kubelet = await startKubeletWithRuntime(openRuntime, directory, api, restartBackoffMs);
     return new TestNode({ runtimeName, directory, api, kubelet }, subnetOctet);
   }
 
@@ -111,9 +111,9 @@ export class TestNode {
   }
 
   /** The reason why limits are not enforced on this machine, although the runtime supports them. */
-  get unlimited(): string | undefined {
+  get noLimitsReason(): string | undefined {
     const { runtime } = this.kubelet;
-    return runtime instanceof NamespaceRuntime ? runtime.unlimited : undefined;
+    return runtime instanceof NamespaceRuntime ? runtime.unenforcedLimits : undefined;
   }
 
   get ociRuntime(): OciRuntimeName | undefined {
@@ -138,7 +138,7 @@ export class TestNode {
   async restart(ociRuntime = this.ociRuntime): Promise<void> {
     await this.kubelet.stop();
     const openRuntime = (nodeDirectory: string) => runtimeFactories[this.runtimeName](nodeDirectory, this.#subnetOctet, ociRuntime);
-    this.kubelet = await startKubeletOn(openRuntime, this.directory, this.api, restartBackoffMs);
+    this.kubelet = await startKubeletWithRuntime(openRuntime, this.directory, this.api, restartBackoffMs);
   }
 
   async destroy(): Promise<void> {
@@ -215,11 +215,11 @@ export class TestPod {
   }
 
   async until<T>(description: string, check: () => T | undefined | false): Promise<T> {
-    const startedMs = world.clock.monotonicMs();
+    const startedAtMs = world.clock.monotonicMs();
     for (;;) {
       const found = check();
       if (found !== undefined && found !== false) return found;
-      if (world.clock.monotonicMs() - startedMs > timeoutMs) {
+      if (world.clock.monotonicMs() - startedAtMs > timeoutMs) {
         const { status } = this.pod ?? {};
         assert.fail(`${this.name}: never ${description}; ${JSON.stringify(status)}; ${this.events().join('; ')}`);
       }
@@ -234,17 +234,17 @@ export class TestPod {
     });
   }
 
-  async terminated(container = 'main') {
+  async untilTerminated(container = 'main') {
     return this.until('terminated', () => this.status(container)?.state?.terminated);
   }
 
   /** Waits until the container's log contains `text`, and returns the log. */
   async untilLogged(text: string | RegExp, container = 'main'): Promise<string> {
-    const startedMs = world.clock.monotonicMs();
+    const startedAtMs = world.clock.monotonicMs();
     for (;;) {
       const log = await this.log(container);
       if (typeof text === 'string' ? log.includes(text) : text.test(log)) return log;
-      if (world.clock.monotonicMs() - startedMs > timeoutMs)
+      if (world.clock.monotonicMs() - startedAtMs > timeoutMs)
         assert.fail(`${this.name}: no ${String(text)} in the log: ${log}; ${this.events().join('; ')}`);
       await world.timers.sleep(20);
     }
@@ -252,7 +252,7 @@ export class TestPod {
 
   /** Returns the complete output of a container that exits by itself. */
   async output(container = 'main'): Promise<string> {
-    await this.terminated(container);
+    await this.untilTerminated(container);
     return this.log(container);
   }
 
@@ -278,7 +278,7 @@ export class TestPod {
   }
 
   /** Starts an interactive exec session in the container `main`. */
-  async talk(command: readonly string[], tty = false): Promise<CommandStreams> {
+  async startExec(command: readonly string[], tty = false): Promise<CommandStreams> {
     return this.node.kubelet.runtime.Exec(await this.containerId(), command, { tty });
   }
 
@@ -300,7 +300,7 @@ export class TestPod {
   }
 }
 
-export async function textOf(stream: AsyncIterable<Uint8Array>): Promise<string> {
+export async function readText(stream: AsyncIterable<Uint8Array>): Promise<string> {
   const decoder = new TextDecoder();
   let text = '';
   for await (const chunk of stream) text += decoder.decode(chunk, { stream: true });

@@ -27,11 +27,11 @@ else {
     await setUpPodNetwork(machine.world, network);
     for (const table of ['ip kubelab_10.94.1.0', 'ip6 kubelab_10.94.1.0', 'ip kube-proxy_10.94.1.1'])
       await runScript(machine.world, `nft add table ${table}`);
-    const whileRunning = await dumpNetwork();
-    t.match(whileRunning, /kl-00000001-out/);
+    const initialDump = await dumpNetwork();
+    t.match(initialDump, /kl-00000001-out/);
     // Clean up an old cluster whose data folder has survived a crash of the machine.
     await removePodNetwork(machine.world, { ...network, name: 'kl-0000000f' });
-    t.equal(await dumpNetwork(), whileRunning);
+    t.equal(await dumpNetwork(), initialDump);
     await removePodNetwork(machine.world, network);
     t.notMatch(await dumpNetwork(), /kl-|10\.94|10\.95|fd00/);
   });

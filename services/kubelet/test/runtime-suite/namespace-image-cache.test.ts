@@ -69,10 +69,10 @@ async function setUp(t: Test, cacheParent: string) {
     return { warning: await cache.close(), root: (await image)?.rootfs ?? '' };
   };
   writeArchive([baseLayer, topLayer('one')]);
-  return { writeArchive, loadImage, trees: join(directory, 'layers-1/unpacked') };
+  return { writeArchive, loadImage, unpackedDirectory: join(directory, 'layers-1/unpacked') };
 }
 
-function test(
+function testWithCache(
   name: string,
   body: (t: Test, fixture: Awaited<ReturnType<typeof setUp>>) => Promise<void>,
   cacheParent = tmpdir(),
@@ -92,9 +92,9 @@ const inspectRootfs = (root: string) => [
 ];
 
 for (const cacheParent of [tmpdir(), '/dev/shm']) {
-  test(
+  testWithCache(
     `a cache in ${cacheParent} spares unchanged layers, and never hides a changed one`,
-    async (t, { writeArchive, loadImage, trees }) => {
+    async (t, { writeArchive, loadImage, unpackedDirectory }) => {
       await loadImage();
       const reloadedImage = await loadImage(removeBaseBlob);
       writeArchive([baseLayer, topLayer('two')]);
@@ -102,7 +102,7 @@ for (const cacheParent of [tmpdir(), '/dev/shm']) {
       t.strictSame([reloadedImage.warning, changedImage.warning], [undefined, undefined]);
       writeArchive([baseLayer, topLayer('six')], [baseLayer, topLayer('one')].map(digestOf));
       await t.rejects(loadImage(), /does not match the image configuration/);
-      rmSync(trees, { recursive: true });
+      rmSync(unpackedDirectory, { recursive: true });
       t.strictSame(
         inspectRootfs(reloadedImage.root),
         ['one', 70, false],
@@ -114,9 +114,9 @@ for (const cacheParent of [tmpdir(), '/dev/shm']) {
   );
 }
 
-test('a tree that a process has modified, or that CI has restored badly, is replaced', async (t, {
+testWithCache('a tree that a process has modified, or that CI has restored badly, is replaced', async (t, {
   loadImage,
-  trees,
+  unpackedDirectory,
 }) => {
   await loadImage();
   const tamperScripts = {
@@ -129,8 +129,8 @@ test('a tree that a process has modified, or that CI has restored badly, is repl
     record: ': >../tree.json',
   };
   for (const [name, tamperScript] of Object.entries(tamperScripts)) {
-    const cacheEntry = readdirSync(trees).find((key) => existsSync(`${trees}/${key}/rootfs/app`));
-    execFileSync('sh', ['-ec', tamperScript], { cwd: `${trees}/${cacheEntry}/rootfs` });
+    const cacheEntry = readdirSync(unpackedDirectory).find((key) => existsSync(`${unpackedDirectory}/${key}/rootfs/app`));
+    execFileSync('sh', ['-ec', tamperScript], { cwd: `${unpackedDirectory}/${cacheEntry}/rootfs` });
     const { root, warning } = await loadImage();
     t.match(warning, /discarded: its files, owners or attributes have changed/, name);
     t.strictSame(inspectRootfs(root), ['one', 70, false]);
@@ -138,7 +138,7 @@ test('a tree that a process has modified, or that CI has restored badly, is repl
   t.equal((await loadImage(removeBaseBlob)).warning, undefined);
 });
 
-test('stored blobs are verified, also those of earlier releases, which have no checksum', async (t, {
+testWithCache('stored blobs are verified, also those of earlier releases, which have no checksum', async (t, {
   writeArchive,
   loadImage,
 }) => {
@@ -162,7 +162,7 @@ test('stored blobs are verified, also those of earlier releases, which have no c
   );
 });
 
-test('a container cannot write to the cache or to its hard links, even through a hostPath volume', async (t) => {
+testWithCache('a container cannot write to the cache or to its hard links, even through a hostPath volume', async (t) => {
   const node = await TestNode.start('namespace');
   const { directory } = node;
   const cache = await openCache(world.disk, { directory, bytesMax: 1e8 }, world.disk.remove);

@@ -85,16 +85,16 @@ t.test('all nodes of a machine share images', async (t) => {
   await t.test('layers are unpacked while others are still being fetched', async (t) => {
     const upperContent = randomBytes(2_000_000);
     const lowerLayer = gzipLayer({ name: 'lower', text: randomBytes(1_200_000).toString('latin1') });
-    const upper = gzipLayer({ name: 'upper', text: upperContent.toString('latin1') });
-    registry.addImage('slow', 'latest', [lowerLayer, upper]);
+    const upperLayer = gzipLayer({ name: 'upper', text: upperContent.toString('latin1') });
+    registry.addImage('slow', 'latest', [lowerLayer, upperLayer]);
     const unpackedCountBefore = countUnpacked();
     registry.intercept = ({ url }, response) => {
-      if (!url?.endsWith(digestOf(upper))) return false;
+      if (!url?.endsWith(digestOf(upperLayer))) return false;
       const pollTimer = setInterval(() => {
         if (countUnpacked() <= unpackedCountBefore) return;
         clearInterval(pollTimer);
         // Garbage collection must keep the lower layer, which only the unfinished pull references.
-        void nodeB.collectGarbage(diskNeverFull).then(() => response.end(upper));
+        void nodeB.collectGarbage(diskNeverFull).then(() => response.end(upperLayer));
       }, 20);
       return true;
     };
@@ -111,7 +111,7 @@ t.test('all nodes of a machine share images', async (t) => {
     const containerDirectory = join(directory, 'container');
     mkdirSync(containerDirectory);
     const { rootfs = '' } = (await nodeA.findLocal(appImage)) ?? {};
-    await nodeA.unpacked.use(rootfs, containerDirectory);
+    await nodeA.unpackedImages.markInUse(rootfs, containerDirectory);
     const store = new ImageStore(world, imageStore);
     await store.remove(`${appImage}:latest`);
     await store.collectGarbage();
@@ -183,16 +183,16 @@ t.test('all nodes of a machine share images', async (t) => {
 
     registry.intercept = () => true; // The registry stops responding.
     const shortTimeoutImages = createDockerHubImages(300);
-    const unresponsive = { unreachable: /did not respond within 0.3 s/ };
+    const timeoutResult = { unreachable: /did not respond within 0.3 s/ };
     t.match(
       await shortTimeoutImages.pull('busybox:1.36', undefined),
-      { ...unresponsive, rootfs: String },
+      { ...timeoutResult, rootfs: String },
       'falls back to the stored image',
     );
     registry.intercept = () => false;
     t.match(
       await shortTimeoutImages.pull('node:18', undefined),
-      { ...unresponsive, isStandIn: true },
+      { ...timeoutResult, isStandIn: true },
       'the registry is remembered as unreachable',
     );
     while ((await shortTimeoutImages.pull('node:18', undefined)).isStandIn === true) await world.timers.sleep(10);

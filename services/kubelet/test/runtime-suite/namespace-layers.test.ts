@@ -25,7 +25,7 @@ import { linkTree } from '../../src/runtime/namespace/image/link-tree.adapter.js
 import {
   assertMountPoints,
   hostPathInRoot,
-  textWithin,
+  readTextInRoot,
 } from '../../src/runtime/namespace/image/within.adapter.js';
 import { world } from './harness.js';
 import { type TarMember, tarArchive } from './tar-archive.js';
@@ -148,7 +148,7 @@ testWithNamespaces(
 );
 
 testWithNamespaces('an upper layer replaces entries of another type, and applies whiteouts', async (t) => {
-  const umlaut = Buffer.from('größe\n').toString('latin1');
+  const nonAsciiName = Buffer.from('größe\n').toString('latin1');
   const { root, readText } = await unpack([
     [
       { name: 'folder/a', text: 'x' },
@@ -156,7 +156,7 @@ testWithNamespaces('an upper layer replaces entries of another type, and applies
       { name: 'file', text: 'x' },
       { name: 'link', type: '2', target: 'folder' },
       { name: 'merged/a', text: 'x' },
-      { name: 'data/x', pax: { path: `data/${umlaut}` }, text: 'x' },
+      { name: 'data/x', pax: { path: `data/${nonAsciiName}` }, text: 'x' },
       { name: 'data/kept', text: 'x' },
       { name: 'opaque/old', text: 'x' },
     ],
@@ -168,7 +168,7 @@ testWithNamespaces('an upper layer replaces entries of another type, and applies
       { name: 'link/', type: '5' },
       { name: 'merged/', type: '5' },
       { name: 'merged/b', text: 'b' },
-      { name: 'data/x', pax: { path: `data/.wh.${umlaut}` } },
+      { name: 'data/x', pax: { path: `data/.wh.${nonAsciiName}` } },
       { name: 'opaque/new', text: 'x' },
       { name: 'opaque/.wh..wh..opq' },
       { name: '.wh..wh.plnk', type: '5' },
@@ -184,8 +184,8 @@ testWithNamespaces('an upper layer replaces entries of another type, and applies
 });
 
 testWithNamespaces('modes do not depend on the umask, and a linked tree equals its original', async (t) => {
-  const umask = process.umask(0o077);
-  t.teardown(() => void process.umask(umask));
+  const originalUmask = process.umask(0o077);
+  t.teardown(() => void process.umask(originalUmask));
   const { root } = await unpack([
     [
       { name: 'implied/\xff/setuid', text: 'x', mode: 0o4755 },
@@ -224,8 +224,8 @@ testWithNamespaces(
     const file = { name: 'a', text: 'x'.repeat(600) };
     await t.rejects(unpack([[file, { name: 'b' }], [{ name: 'c' }]], { entries: 2 }), /too many files/);
     await t.rejects(unpack([[file], [file]], { bytes: 1000 }), /too large when unpacked/);
-    const withLargeHeader = { name: 'a', pax: { comment: 'x'.repeat(2000) } };
-    await t.rejects(unpack([[withLargeHeader]], { bytes: 1000 }), /too large when unpacked/);
+    const largeHeaderEntry = { name: 'a', pax: { comment: 'x'.repeat(2000) } };
+    await t.rejects(unpack([[largeHeaderEntry]], { bytes: 1000 }), /too large when unpacked/);
     const blobPath = join(directory, 'blob-other');
     writeFileSync(blobPath, tarArchive([file]));
     const toolsDirectory = await copyTools(world, join(directory, 'tools'));
@@ -254,8 +254,8 @@ t.test('paths inside an image are resolved as in the container', async (t) => {
   t.equal(await resolveInImage('/a/b/up/none/x'), '/etc/none/x');
   t.equal(await resolveInImage('../../a'), '/a');
   t.equal(await resolveInImage('loop/x'), undefined);
-  t.equal(await textWithin(root, '/a/etc/file'), 'text\n');
-  t.equal(await textWithin(root, '/etc/passwd'), '', 'a host device is not read');
-  t.equal(await textWithin(root, '/etc/group'), '', 'a pipe does not block the read');
+  t.equal(await readTextInRoot(root, '/a/etc/file'), 'text\n');
+  t.equal(await readTextInRoot(root, '/etc/passwd'), '', 'a host device is not read');
+  t.equal(await readTextInRoot(root, '/etc/group'), '', 'a pipe does not block the read');
   await t.rejects(assertMountPoints(root), /image's \/proc must be an ordinary directory/);
 });

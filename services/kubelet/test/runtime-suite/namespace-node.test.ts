@@ -13,7 +13,7 @@ import {
 import { promisify } from 'node:util';
 import type { World } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { Cgroups, unlimited } from '../../src/runtime/namespace/cgroups/cgroup.adapter.js';
+import { Cgroups, unlimitedResources } from '../../src/runtime/namespace/cgroups/cgroup.adapter.js';
 import { findOciRuntimes } from '../../src/runtime/namespace/host/oci-runtimes.js';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import {
@@ -145,20 +145,20 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       ip addr add 198.51.100.1/30 dev lan; ip link set lan up; ip route add default via 198.51.100.2
       nsenter --net=/proc/${neighbourPid}/ns/net sh -ec 'ip addr add 198.51.100.2/30 dev eth0; ip link set eth0 up'`;
     execFileSync('nsenter', nsenterArgs(machinePid, 'sh', '-ec', connectScript));
-    const [up, stoppedNetwork] = [1, 2].map((number) => ({
+    const [runningNetwork, stoppedNetwork] = [1, 2].map((number) => ({
       name: `kl-test000${number}`,
       podCidr: `10.64.${number}.0/24`,
       serviceCidr: '10.96.0.0/16',
     }));
-    assert.ok(up !== undefined && stoppedNetwork !== undefined);
-    for (const network of [up, stoppedNetwork]) await setUpPodNetwork(machineWorld, network);
+    assert.ok(runningNetwork !== undefined && stoppedNetwork !== undefined);
+    for (const network of [runningNetwork, stoppedNetwork]) await setUpPodNetwork(machineWorld, network);
     await removePodNetwork(machineWorld, stoppedNetwork);
     const routeLookup = spawnSync('nsenter', nsenterArgs(machinePid, 'ip', 'route', 'get', '10.64.2.7'), {
       encoding: 'utf8',
     });
     t.match(routeLookup.stderr, 'No route to host');
 
-    await attachPod(machineWorld, up, { pid: podPid, address: '10.64.1.7' });
+    await attachPod(machineWorld, runningNetwork, { pid: podPid, address: '10.64.1.7' });
     const serverScript = `require('net').createServer((client) => client.end(client.remoteAddress))
       .listen(80, '0.0.0.0', () => console.log('up'))`;
     const server = spawn('nsenter', nsenterArgs(neighbourPid, process.execPath, '-e', serverScript));
@@ -210,7 +210,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   );
 
   await t.test('a mountPath is resolved inside the container, also with links and ..', async (t) => {
-    const up = '/..'.repeat(20);
+    const parentSegments = '/..'.repeat(20);
     const createPodWithMounts = (name: string, ...volumeMounts: { mountPath: string; subPath?: string }[]) =>
       createPod(node, name, {
         ...neverRestart,
@@ -230,7 +230,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     const pod = createPodWithMounts(
       'paths',
       { mountPath: '/etc/localtime', subPath: 'name' },
-      { mountPath: `${up}/inside` },
+      { mountPath: `${parentSegments}/inside` },
     );
     t.equal(await pod.output(), 'pathspaths');
     const rootMountPod = createPodWithMounts('at-root', { mountPath: '/' });
@@ -264,7 +264,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
         name: `link-${index}`,
       })),
     });
-    for (const index of linkTargets.keys()) await pod.terminated(`link-${index}`);
+    for (const index of linkTargets.keys()) await pod.untilTerminated(`link-${index}`);
     t.strictSame(readdirSync(outsideDirectory), []);
     await node.deletePods();
   });
@@ -307,7 +307,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       while (!existsSync(`${node.directory}/node/pods/uid-ends/containers/main_0/exit`))
         await world.timers.sleep(25);
       await node.restart();
-      t.equal((await exitingPod.terminated()).exitCode, 3);
+      t.equal((await exitingPod.untilTerminated()).exitCode, 3);
       t.strictSame(
         await node.kubelet.runtime.ListContainers('uid-lives'),
         containersBefore,
@@ -376,7 +376,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
     if (typeof cgroups === 'string') return skipCgroupTests(t, cgroups);
     t.teardown(() => cgroups.removeAll());
     // The kernel refuses periods below a millisecond.
-    await t.rejects(cgroups.create('pod', 'main_0', { ...unlimited, cpuPeriod: 1 }), {
+    await t.rejects(cgroups.create('pod', 'main_0', { ...unlimitedResources, cpuPeriod: 1 }), {
       name: 'RuntimeError',
       message: /cannot set up the cgroup .*pod\/main_0: EINVAL/,
     });
@@ -419,9 +419,9 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
   });
 
   await t.test('nothing is mounted on the machine, and nothing is left after the node stops', async (t) => {
-    const whileRunning = hostResourcesOf(node.directory);
-    t.strictSame(whileRunning.mounts, []);
-    t.ok(whileRunning.processes.length > 0 && whileRunning.interfaces.length > 0);
+    const resourcesInUse = hostResourcesOf(node.directory);
+    t.strictSame(resourcesInUse.mounts, []);
+    t.ok(resourcesInUse.processes.length > 0 && resourcesInUse.interfaces.length > 0);
     await node.destroy();
     t.strictSame(hostResourcesOf(node.directory), noResources);
   });

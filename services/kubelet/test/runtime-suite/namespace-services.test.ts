@@ -2,7 +2,7 @@
 // address> <client address>`, which shows both the chosen endpoint and any source NAT.
 
 import type { NetworkPolicy, Pod, Service } from '@kubelab/api';
-import { TableWatch } from '@kubelab/component';
+import { NftablesWatch } from '@kubelab/component';
 import { buildFilterTable, NodeServices, diffTables } from '@kubelab/kube-proxy';
 import { filterTableName, PolicyIndex } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
@@ -21,7 +21,7 @@ import {
   networkOf,
   makeNode,
   makeService,
-  slice,
+  makeEndpointSlice,
   startHost,
   startMachine,
   startPod,
@@ -110,13 +110,13 @@ async function startSharedMachine(t: Test) {
     'ip route add default via 203.0.113.1; ip -6 route add default via fd00:203::1',
   );
   const nodes = [makeNode(1), makeNode(2)];
-  const watch = new TableWatch({ world: machine.world, log: telemetry.log });
+  const tableWatch = new NftablesWatch({ world: machine.world, log: telemetry.log });
   const proxies = nodes.map(
     ({ metadata }, index) =>
       new NodeServices({
         world: machine.world,
         telemetry,
-        watch,
+        watch: tableWatch,
         network: 'loopback',
         listNodes: () => nodes,
         nodeName: metadata.name,
@@ -130,18 +130,18 @@ async function startSharedMachine(t: Test) {
     endpoints: Readonly<Record<string, readonly string[]>>,
   ) => {
     const slices = Object.entries(endpoints).flatMap(([name, addresses]) => [
-      slice(name, addresses),
-      slice(name, addresses, 'IPv6'),
+      makeEndpointSlice(name, addresses),
+      makeEndpointSlice(name, addresses, 'IPv6'),
     ]);
     for (const [index, proxy] of proxies.entries())
       await proxy.apply({ services, slices }, { node: nodes[index], hostPorts: [] });
   };
-  const stop = async () => {
-    watch.stop();
+  const stopProxies = async () => {
+    tableWatch.stop();
     await Promise.all(proxies.map((proxy) => proxy.stop()));
   };
-  t.teardown(stop);
-  return { machine, networks, a, b, c, outside, applyServices, stop };
+  t.teardown(stopProxies);
+  return { machine, networks, a, b, c, outside, applyServices, stopProxies };
 }
 
 type SharedMachine = Awaited<ReturnType<typeof startSharedMachine>>;
@@ -157,7 +157,7 @@ async function testSharedMachine(t: Test): Promise<void> {
   const lab = await startSharedMachine(t);
   for (const addresses of [ipv4, ipv6])
     await t.test(addresses.family, (inner) => testFamily(inner, lab, addresses));
-  const { machine, b, applyServices, networks, stop } = lab;
+  const { machine, b, applyServices, networks, stopProxies } = lab;
 
   await t.test('rules that another program removes are restored', async (t) => {
     await applyServices([makeService('web', { clusterIP: ipv4.clusterIp })], { web: [ipA] });
@@ -171,7 +171,7 @@ async function testSharedMachine(t: Test): Promise<void> {
 
   await t.test('the tables are removed with their nodes', async (t) => {
     t.match(await runScript(machine.world, 'nft list tables'), 'kube-proxy_10.94.2.1');
-    await stop();
+    await stopProxies();
     for (const network of networks) await removePodNetwork(machine.world, network);
     t.notMatch(await runScript(machine.world, 'nft list tables'), /10\.94/);
   });
@@ -228,12 +228,12 @@ async function testFamily(t: Test, lab: SharedMachine, addresses: FamilyAddresse
   });
 
   await t.test('sessionAffinity: a client keeps its endpoint while the endpoint is ready', async (t) => {
-    const sticky = makeService('web', { ...webService.spec, sessionAffinity: 'ClientIP' });
-    await applyServices([sticky], { web: [ipA, ipC] });
+    const stickyService = makeService('web', { ...webService.spec, sessionAffinity: 'ClientIP' });
+    await applyServices([stickyService], { web: [ipA, ipC] });
     const firstResponse = await b.request(serviceAddress);
     for (let attempt = 0; attempt < 12; attempt += 1) t.equal(await b.request(serviceAddress), firstResponse);
     const otherEndpoint = firstResponse.startsWith(ipA) ? ipC : ipA;
-    await applyServices([sticky], { web: [otherEndpoint] });
+    await applyServices([stickyService], { web: [otherEndpoint] });
     t.equal(await b.request(serviceAddress), `${otherEndpoint} ${fromIpv4(ipB)}`);
   });
 
@@ -334,7 +334,7 @@ async function testTwoMachines(t: Test): Promise<void> {
         services: [
           makeService('web', { clusterIP: '10.95.0.1', type: 'NodePort', ports, externalTrafficPolicy: policy }),
         ],
-        slices: [slice('web', endpoints)],
+        slices: [makeEndpointSlice('web', endpoints)],
       },
       { node: makeNode(1), hostPorts: [] },
     );

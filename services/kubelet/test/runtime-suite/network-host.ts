@@ -16,12 +16,12 @@ export interface ProbeRequest {
   readonly localPort?: number;
 }
 
-export const servedPort = 8080;
+export const serverPort = 8080;
 const resendIntervalMs = 200;
 const [hostName = ''] = process.argv.slice(2);
 
 if (process.send !== undefined) {
-  const server = createServer((socket) => {
+  const tcpServer = createServer((socket) => {
     socket.on('error', () => socket.destroy());
     socket.write(`${hostName} ${socket.remoteAddress?.replace('::ffff:', '')}`);
     socket.pipe(socket);
@@ -34,7 +34,7 @@ if (process.send !== undefined) {
     process.send?.(await (request.protocol === 'TCP' ? probeTcp : probeUdp)(request));
   });
   process.on('disconnect', () => process.exit(0));
-  server.listen(servedPort, () => udpServer.bind(servedPort, () => process.send?.('listening')));
+  tcpServer.listen(serverPort, () => udpServer.bind(serverPort, () => process.send?.('listening')));
 }
 
 /** Resolves with the first data received, an error code, or `no answer` on timeout. */
@@ -42,11 +42,11 @@ function probeTcp({ address: host, port, waitMs }: ProbeRequest): Promise<string
   return new Promise((resolve) => {
     const socket = connect({ host, port });
     const finish = (response: string) => {
-      clearTimeout(timer);
+      clearTimeout(timeoutTimer);
       socket.destroy();
       resolve(response);
     };
-    const timer = setTimeout(() => finish('no answer'), waitMs);
+    const timeoutTimer = setTimeout(() => finish('no answer'), waitMs);
     socket.on('data', (data) => finish(String(data)));
     socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => finish(code));
   });
@@ -57,13 +57,13 @@ function probeUdp({ address, port, waitMs, localPort = 0 }: ProbeRequest): Promi
     const socket = createSocket(address.includes(':') ? 'udp6' : 'udp4');
     const send = () => socket.send('ask', () => undefined);
     const finish = (response: string) => {
-      clearTimeout(timer);
+      clearTimeout(timeoutTimer);
       clearInterval(resendTimer);
       socket.close();
       resolve(response);
     };
     let resendTimer: NodeJS.Timeout | undefined;
-    const timer = setTimeout(() => finish('no answer'), waitMs);
+    const timeoutTimer = setTimeout(() => finish('no answer'), waitMs);
     socket.on('message', (data) => finish(String(data)));
     socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => finish(code));
     socket.bind(localPort, () =>

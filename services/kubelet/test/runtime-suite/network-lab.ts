@@ -6,7 +6,7 @@ import type { EndpointSlice, Node, Service, ServiceSpec } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import { attachPod, type PodNetwork } from '../../src/runtime/namespace/network/pod-network.js';
 import { world } from '../cluster.js';
-import { type ProbeRequest, servedPort } from './network-host.js';
+import { type ProbeRequest, serverPort } from './network-host.js';
 import { runScript } from './run-script.js';
 
 /**
@@ -48,7 +48,7 @@ export async function startHost(name: string): Promise<Host> {
       command: 'nsenter',
       args: [...nsenterArgs, options.command, ...options.args],
     });
-  const spawnInside: World['processes']['spawn'] = (options) =>
+  const spawnInNamespace: World['processes']['spawn'] = (options) =>
     world.processes.spawn({
       ...options,
       command: 'nsenter',
@@ -60,7 +60,7 @@ export async function startHost(name: string): Promise<Host> {
     const [response] = await once(child, 'message');
     return String(response);
   };
-  const processes = { ...world.processes, run, spawn: spawnInside };
+  const processes = { ...world.processes, run, spawn: spawnInNamespace };
   return { child, pid, world: { ...world, processes }, request };
 }
 
@@ -147,7 +147,7 @@ export const makeService = (name: string, spec: Partial<ServiceSpec>, status?: S
   ...(status === undefined ? {} : { status }),
 });
 /** `addresses` are the pods' IPv4 addresses, whose third byte is the number of their node. */
-export const slice = (
+export const makeEndpointSlice = (
   name: string,
   addresses: readonly string[],
   addressType: 'IPv4' | 'IPv6' = 'IPv4',
@@ -161,7 +161,7 @@ export const slice = (
     nodeName: `node-${address.split('.')[2]}`,
   })),
   ports: [
-    { name: 'tcp', port: servedPort },
-    { name: 'udp', port: servedPort, protocol: 'UDP' },
+    { name: 'tcp', port: serverPort },
+    { name: 'udp', port: serverPort, protocol: 'UDP' },
   ],
 });

@@ -63,7 +63,7 @@ export const nodeFacilities: readonly Behaviour[] = [
     name: 'hostPath /var/log, /var/log/pods and /var/log/containers show the logs of the node’s pods',
     unsupportedBy: { process: 'only in arguments that begin with the mount path' },
     run: async (node) => {
-      const talker = createTestPod(node, 'talker', { containers: [scriptContainer('echo collect me; exec sleep 300')] });
+      const loggingPod = createTestPod(node, 'talker', { containers: [scriptContainer('echo collect me; exec sleep 300')] });
       const logFiles = [
         '/host/pods/default_talker_uid-talker/main/0.log',
         '/var/log/pods/default_talker_*/main/0.log',
@@ -93,7 +93,7 @@ export const nodeFacilities: readonly Behaviour[] = [
       const visibleEntries = (await collector.exec('ls', '-A', '/host')).split('\n');
       for (const entry of await readdir('/var/log', { withFileTypes: true }))
         if (entry.isDirectory()) assert.ok(visibleEntries.includes(entry.name), `the machine’s ${entry.name}`);
-      await talker.delete(0);
+      await loggingPod.delete(0);
       await eventually(
         async () => !(await collector.exec('ls', '/containers', '/host/pods')).includes('talker'),
       );

@@ -86,10 +86,10 @@ export async function testPodFaults(t: Test, { pods, nodes, probe }: PodNetworks
     [podC, {}],
     [podB, { protocol: 'UDP' }],
   ] as const) {
-    const startedMs = performance.now();
+    const startedAtMs = performance.now();
     t.strictSame(await probePods(podA, [target], options), [true]);
     t.ok(
-      performance.now() - startedMs > 1.5 * delayMs,
+      performance.now() - startedAtMs > 1.5 * delayMs,
       `delays add up in both directions: ${JSON.stringify(options)}`,
     );
   }

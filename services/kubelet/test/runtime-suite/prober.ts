@@ -52,12 +52,12 @@ function probePersistentTcp({ address: host, port, waitMs }: Probe): Promise<boo
   persistentSockets.set(host, socket);
   return new Promise((resolve) => {
     const finish = (isReachable: boolean) => {
-      clearTimeout(timer);
+      clearTimeout(timeoutTimer);
       socket.off('data', onData);
       resolve(isReachable);
     };
     const onData = () => socket.bytesRead === socket.bytesWritten && finish(true);
-    const timer = setTimeout(() => finish(false), waitMs);
+    const timeoutTimer = setTimeout(() => finish(false), waitMs);
     socket.on('data', onData).write('ping');
   });
 }
@@ -66,11 +66,11 @@ function probeTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port });
     const finish = (isReachable: boolean) => {
-      clearTimeout(timer);
+      clearTimeout(timeoutTimer);
       socket.destroy();
       resolve(isReachable);
     };
-    const timer = setTimeout(() => finish(false), waitMs);
+    const timeoutTimer = setTimeout(() => finish(false), waitMs);
     socket.on('connect', () => finish(true));
     socket.on('error', () => finish(false));
   });
@@ -80,23 +80,23 @@ function probeTcp({ address: host, port, waitMs }: Probe): Promise<boolean> {
  * The next UDP source port. Each probe uses a new port. With a reused port, the packet filter would assign
  * the datagrams to the earlier connection, which stays open when policies change.
  */
-let udpClientPort = 10_000;
+let nextUdpClientPort = 10_000;
 
 function probeUdp({ address, port, waitMs }: Probe): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');
     const send = () => socket.send('ping', port, address, () => undefined);
     const finish = (isReachable: boolean) => {
-      clearTimeout(timer);
+      clearTimeout(timeoutTimer);
       clearInterval(resendTimer);
       socket.close();
       resolve(isReachable);
     };
     const resendTimer = setInterval(send, resendIntervalMs); // UDP has no retransmission of its own.
-    const timer = setTimeout(() => finish(false), waitMs);
+    const timeoutTimer = setTimeout(() => finish(false), waitMs);
     socket.on('message', () => finish(true));
     socket.on('error', () => finish(false));
-    socket.bind(udpClientPort, send);
-    udpClientPort += 1;
+    socket.bind(nextUdpClientPort, send);
+    nextUdpClientPort += 1;
   });
 }

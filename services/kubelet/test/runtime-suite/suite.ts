@@ -14,8 +14,8 @@ import { lifecycleBehaviours } from './behaviours/life.js';
 import { limitBehaviours } from './behaviours/limits.js';
 import { volumeOwnership } from './behaviours/owners.js';
 import { processBehaviours } from './behaviours/processes.js';
-import { settings } from './behaviours/settings.js';
-import { usage } from './behaviours/usage.js';
+import { podSettingBehaviours } from './behaviours/settings.js';
+import { usageBehaviours } from './behaviours/usage.js';
 import { hasContainerd } from './containerd.js';
 import { TestNode, type RuntimeUnderTest, world } from './harness.js';
 import { nodeFacilities } from './node-services.js';
@@ -31,11 +31,11 @@ export const behaviours: readonly Behaviour[] = [
   ...imageSettings,
   ...volumeOwnership,
   ...nodeFacilities,
-  ...settings,
+  ...podSettingBehaviours,
   ...isolationBehaviours,
   ...confinement,
   ...limitBehaviours,
-  ...usage,
+  ...usageBehaviours,
   ...centralLogs,
 ];
 /** The number of concurrent cases. Most cases spend most of their time waiting. */
@@ -51,18 +51,18 @@ export async function runSuite(
   t.teardown(() => node.destroy());
   // The test runner stops overdue tests with a signal. The node must be removed in that case too.
   process.once('SIGTERM', () => void node.destroy().finally(() => process.exit(1)));
-  const { unlimited } = node;
-  if (unlimited !== undefined) skipCgroupTests(t, unlimited);
-  const supported = behaviours.filter(
+  const { noLimitsReason } = node;
+  if (noLimitsReason !== undefined) skipCgroupTests(t, noLimitsReason);
+  const supportedBehaviours = behaviours.filter(
     (behaviour) =>
-      behaviour.unsupportedBy?.[runtime] === undefined && (unlimited === undefined || !limitBehaviours.includes(behaviour)),
+      behaviour.unsupportedBy?.[runtime] === undefined && (noLimitsReason === undefined || !limitBehaviours.includes(behaviour)),
   );
-  const queue = [...supported];
+  const queue = [...supportedBehaviours];
   const runWorker = async () => {
     for (let testCase = queue.shift(); testCase !== undefined; testCase = queue.shift()) {
       const caseNode = node.forTestCase();
       try {
-        await verify(testCase, caseNode);
+        await verifyBehaviour(testCase, caseNode);
         await caseNode.deletePods();
         t.pass(testCase.name);
       } catch (error) {
@@ -84,7 +84,7 @@ export async function runNamespaceSuite(t: Test, ociRuntime: OciRuntimeName): Pr
   t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
 }
 
-async function verify(behaviour: Behaviour, node: TestNode): Promise<void> {
+async function verifyBehaviour(behaviour: Behaviour, node: TestNode): Promise<void> {
   const rejectionPattern = behaviour.rejectedBy?.[node.runtimeName];
   const { sinceContainerd } = behaviour;
   const isContainerdNewEnough = node.runtimeName === 'cri' && sinceContainerd !== undefined && hasContainerd(sinceContainerd);

@@ -48,8 +48,8 @@ function encodeMember({ name, type = '0', text = '', target = '', mode = 0o755, 
     [337, toOctalField(3, 7)],
   ];
   for (const [offset, value] of fields) header.write(value, offset, 'latin1');
-  const sum = header.reduce((total, byte) => total + byte, 0);
-  header.write(`${sum.toString(8).padStart(6, '0')}\0 `, 148, 'latin1');
+  const checksum = header.reduce((total, byte) => total + byte, 0);
+  header.write(`${checksum.toString(8).padStart(6, '0')}\0 `, 148, 'latin1');
   return [header, data, Buffer.alloc((512 - (data.length % 512)) % 512)];
 }
 

@@ -11,7 +11,7 @@ type Handlers = { readonly [Name in keyof CriCalls]?: (request: RequestOf<Name>)
  * containers. `handlers` overrides the default handlers; an error that a handler throws goes to the client.
  * Returns a function that stops the server.
  */
-export async function serveCri(socket: string, handlers: Handlers): Promise<() => void> {
+export async function serveCri(socketPath: string, handlers: Handlers): Promise<() => void> {
   let sandboxes: ResponseOf<'listPodSandbox'>['items'] = [];
   const mergedHandlers: Handlers = {
     runPodSandbox: ({ config }) => {
@@ -25,6 +25,6 @@ export async function serveCri(socket: string, handlers: Handlers): Promise<() =
     ...handlers,
   };
   const emptyHandlers = Object.fromEntries(Object.keys(criMethods).map((name) => [name, () => ({})]));
-  const server = await serveGrpc(socket, createDispatcher(criMethods, { ...emptyHandlers, ...mergedHandlers }));
+  const server = await serveGrpc(socketPath, createDispatcher(criMethods, { ...emptyHandlers, ...mergedHandlers }));
   return () => void server.close();
 }

@@ -70,7 +70,7 @@ t.test('more than 16 MiB of trailing data is rejected', async (t) => {
 });
 
 t.test('invalid archives are rejected', async (t) => {
-  const table: [string, readonly TarMember[], RegExp][] = [
+  const cases: [string, readonly TarMember[], RegExp][] = [
     ['a name above the layer', [{ name: '../x' }], /"..\/x" points outside the layer/],
     ['a pax path above the layer', [{ name: 'x', pax: { path: 'a/../../x' } }], /points outside the layer/],
     ['a hard link above the layer', [{ name: 'x', type: '1', target: '../x' }], /points outside the layer/],
@@ -83,7 +83,7 @@ t.test('invalid archives are rejected', async (t) => {
     ['endless global headers', Array(3000).fill({ name: 'x', type: 'g' }), /global headers of/],
     ['a file that is cut off', [{ name: 'x', size: 1_000_000 }], /ends in the middle/],
   ];
-  for (const [title, members, message] of table) {
+  for (const [title, members, message] of cases) {
     const error = await parseArchive(tarArchive(members)).catch((thrown: unknown) => thrown);
     t.type(error, TarError, title);
     t.match(error, { message }, title);

@@ -60,12 +60,12 @@ t.test('a slow pull reports its progress, and does not delay the deletion of its
 
 t.test('a built-in stand-in image is used only after a pull was tried, and an event says so', async (t) => {
   const kubelet = virtualKubelet();
-  const standIn = { entrypoint: [], env: {}, workingDir: '', isStandIn: true };
-  kubelet.runtime.ImageStatus = async () => standIn;
+  const standInImage = { entrypoint: [], env: {}, workingDir: '', isStandIn: true };
+  kubelet.runtime.ImageStatus = async () => standInImage;
   Object.assign(kubelet.runtime, {
     PullImage: async (name: string) => {
       if (name === 'busybox:none') throw new RuntimeError('not found');
-      return { ...standIn, isStandIn: name !== 'busybox:stored', unreachable: 'no such host' };
+      return { ...standInImage, isStandIn: name !== 'busybox:stored', unreachable: 'no such host' };
     },
   });
   const pinnedImage = `busybox@sha256:${'0'.repeat(64)}`;
@@ -90,7 +90,7 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
   const { kubelet, pullUsernames } = setUp(async (_, auth) => {
     if (auth?.username !== 'new') throw new RuntimeError('denied');
   });
-  const secret = (user: string) => ({
+  const secretDataFor = (user: string) => ({
     '.dockerconfigjson': Buffer.from(
       JSON.stringify({ auths: { 'r.io': { username: user, password: 'p' } } }),
     ).toString('base64'),
@@ -100,7 +100,7 @@ t.test('all matching credentials are tried; a missing Secret is reported', async
       apiVersion: 'v1',
       kind: 'Secret',
       metadata: { name, namespace: 'default' },
-      data: secret(name),
+      data: secretDataFor(name),
     });
   const withPullSecrets = (...names: string[]) => ({ imagePullSecrets: names.map((name) => ({ name })) });
   kubelet.addPod('app', { ...specWithImage('r.io/app'), ...withPullSecrets('old', 'new', 'absent') });
@@ -171,7 +171,7 @@ t.test('durations are printed in Go format', async (t) => {
 t.test('a cached private image needs credentials if the user chose Kubernetes 1.35 or later', async (t) => {
   const auth = { username: 'ann', password: 'p' };
   const data = { '.dockerconfigjson': btoa(JSON.stringify({ auths: { 'r.io': auth } })) };
-  for (const [minor, isStrict, runsWithoutSecret, warns] of [
+  for (const [minor, isStrict, runsWithoutSecret, expectsWarning] of [
     [34, true, true, false],
     [35, false, true, true],
     [35, true, false, false],
@@ -190,7 +190,7 @@ t.test('a cached private image needs credentials if the user chose Kubernetes 1.
     kubelet.addPod('other', specWithImage('r.io/app'));
     await kubelet.advanceTime(3_000);
     const ready = ['owner', 'other'].map((name) => mainContainerStatus(kubelet.pod(name))?.ready);
-    t.strictSame([...ready, kubelet.api.eventReasons().includes('NotEnforced')], [true, runsWithoutSecret, warns]);
+    t.strictSame([...ready, kubelet.api.eventReasons().includes('NotEnforced')], [true, runsWithoutSecret, expectsWarning]);
     kubelet.stop();
   }
 });

@@ -12,13 +12,13 @@ t.teardown(() => rmSync(directory, { recursive: true, force: true }));
 
 t.test('a truncated usage record is rewritten', async (t) => {
   const store = new ImageStore(world, `${directory}/store`);
-  const unpacked = new UnpackedImages(world, { store, toolsDirectory: directory });
+  const unpackedImages = new UnpackedImages(world, { store, toolsDirectory: directory });
   const imageDirectory = `${directory}/store/unpacked/1`;
   for (const name of ['rootfs', 'users']) mkdirSync(`${imageDirectory}/${name}`, { recursive: true });
-  await unpacked.use(`${imageDirectory}/rootfs`, directory);
+  await unpackedImages.markInUse(`${imageDirectory}/rootfs`, directory);
   const [recordName = ''] = await world.disk.list(`${imageDirectory}/users`);
   writeFileSync(`${imageDirectory}/users/${recordName}`, '');
-  await unpacked.use(`${imageDirectory}/rootfs`, directory);
+  await unpackedImages.markInUse(`${imageDirectory}/rootfs`, directory);
   t.equal(readFileSync(`${imageDirectory}/users/${recordName}`, 'utf8'), directory);
 });
 
@@ -27,7 +27,7 @@ t.test('garbage collection keeps an image that a container on another node uses'
   const imagesOnNode = (separateNode: string) =>
     new UnpackedImages(world, { store, toolsDirectory: directory, separateNode });
   const rootfs = await imagesOnNode('node-1').ensureRootfs([]);
-  await imagesOnNode('node-1').use(rootfs, `${directory}/container-of-node-1`);
+  await imagesOnNode('node-1').markInUse(rootfs, `${directory}/container-of-node-1`);
   await imagesOnNode('node-2').collectGarbage([], { includesLayouts: true });
   t.ok(await world.disk.exists(rootfs));
   await imagesOnNode('node-1').collectGarbage([], { includesLayouts: true });

@@ -4,17 +4,17 @@ import t from 'tap';
 const kubeletMainUrl = new URL('../../src/main.js', import.meta.url).href;
 
 /**
- * Runs `setUp` in a shell, starts the kubelet from that shell, and runs `command` as a child process of the
+ * Runs `shellSetup` in a shell, starts the kubelet from that shell, and runs `command` as a child process of the
  * kubelet. Returns the command's output.
  */
-function runInKubeletChild(setUp: string, command: string): string {
+function runInKubeletChild(shellSetup: string, command: string): string {
   const program = `process.argv.push('kubelet', '--help');
     const write = process.stdout.write;
     process.stdout.write = () => true;
     await import(${JSON.stringify(kubeletMainUrl)});
     process.stdout.write = write;
     (await import('node:child_process')).spawnSync('sh', ['-c', ${JSON.stringify(command)}], { stdio: 'inherit' });`;
-  const args = ['-c', `${setUp}; exec "$0" --input-type=module -e "$1"`, process.execPath, program];
+  const args = ['-c', `${shellSetup}; exec "$0" --input-type=module -e "$1"`, process.execPath, program];
   return execFileSync('bash', args, { encoding: 'utf8' });
 }
 

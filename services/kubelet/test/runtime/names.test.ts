@@ -19,9 +19,9 @@ const dnsConfig: DnsConfig = {
   searches: ['shop.svc.cluster.local', 'svc.cluster.local', 'cluster.local', 'lan'],
   options: ['ndots:5'],
 };
-const servers = { serviceIps: ['10.96.0.10'], endpoints: ['127.0.0.1:10053'] };
+const clusterDnsServers = { serviceIps: ['10.96.0.10'], endpoints: ['127.0.0.1:10053'] };
 
-function sandbox(directory: string, config: DnsConfig | undefined): PodSandbox {
+function makeSandbox(directory: string, config: DnsConfig | undefined): PodSandbox {
   const namespaceOptions = { pid: 'CONTAINER', ipc: 'POD', userns: 'NODE' } as const;
   return {
     id: 'u',
@@ -38,15 +38,15 @@ function sandbox(directory: string, config: DnsConfig | undefined): PodSandbox {
 }
 
 t.test('only pods that use the DNS servers of the cluster get KUBELAB_DNS', async (t) => {
-  const dnsSetup = new PodDnsSetup(world, servers);
-  const { KUBELAB_DNS = '{}' } = dnsSetup.variables(sandbox('/x', dnsConfig));
+  const dnsSetup = new PodDnsSetup(world, clusterDnsServers);
+  const { KUBELAB_DNS = '{}' } = dnsSetup.envVariables(makeSandbox('/x', dnsConfig));
   t.match(JSON.parse(KUBELAB_DNS), { servers: ['10.96.0.10', '127.0.0.1:10053'], options: ['ndots:5'] });
-  t.strictSame(dnsSetup.variables(sandbox('/x', { ...dnsConfig, servers: ['192.0.2.1'] })), {});
-  t.strictSame(dnsSetup.variables(sandbox('/x', undefined)), {});
+  t.strictSame(dnsSetup.envVariables(makeSandbox('/x', { ...dnsConfig, servers: ['192.0.2.1'] })), {});
+  t.strictSame(dnsSetup.envVariables(makeSandbox('/x', undefined)), {});
 });
 
 t.test('/etc/hosts says whether it has the pod’s names or those of the node', async (t) => {
-  const pod = sandbox('/x', dnsConfig);
+  const pod = makeSandbox('/x', dnsConfig);
   const files = await buildPodFiles(world, pod);
   t.match(files['etc-hosts'], /^# Kubernetes-managed hosts file\.\n127\.0\.0\.1\tlocalhost\n/);
   const hostNetworkFiles = await buildPodFiles(world, { ...pod, hostNetwork: true });
@@ -56,12 +56,12 @@ t.test('/etc/hosts says whether it has the pod’s names or those of the node', 
 
 t.test('a resolv.conf left by the namespace runtime is ignored if it cannot be mounted', async (t) => {
   const dnsSetup = new PodDnsSetup(world, { serviceIps: [], endpoints: [] });
-  t.strictSame(await dnsSetup.wrapCommand(sandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
+  t.strictSame(await dnsSetup.wrapCommand(makeSandbox(t.testdir({ 'resolv.conf': '' }), dnsConfig), ['true']), ['true']);
 });
 
 t.test('every program uses the resolv.conf of the pod, if mount namespaces are allowed', async (t) => {
-  const dnsSetup = new PodDnsSetup(world, servers);
-  const pod = sandbox(t.testdir({}), dnsConfig);
+  const dnsSetup = new PodDnsSetup(world, clusterDnsServers);
+  const pod = makeSandbox(t.testdir({}), dnsConfig);
   await dnsSetup.prepare(pod);
   const [program = '', ...args] = await dnsSetup.wrapCommand(pod, ['cat', '/etc/resolv.conf']);
   const bindMountCommand = 'mount --bind /etc/resolv.conf /etc/resolv.conf';
@@ -75,7 +75,7 @@ t.test('every program uses the resolv.conf of the pod, if mount namespaces are a
 });
 
 /** Starts a DNS server that resolves one name, to 127.0.0.77. */
-async function startServer(t: { teardown(after: () => void): void }, knownName: string): Promise<string> {
+async function startDnsServer(t: { teardown(after: () => void): void }, knownName: string): Promise<string> {
   const socket = createSocket('udp4');
   socket.on('message', (message, { port, address }) => {
     // The query name follows the 12-byte DNS header. It ends with a zero byte, followed by 4 bytes of type
@@ -97,7 +97,7 @@ async function startServer(t: { teardown(after: () => void): void }, knownName: 
 }
 
 t.test('Node.js programs find cluster names with the search list', async (t) => {
-  const server = await startServer(t, 'db.svc.cluster.local');
+  const serverAddress = await startDnsServer(t, 'db.svc.cluster.local');
   const preloadPath = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
   const lookupScript = `
     import { lookup } from 'node:dns';
@@ -109,7 +109,7 @@ t.test('Node.js programs find cluster names with the search list', async (t) => 
     console.log(JSON.stringify(found));`;
   const env = {
     ...process.env,
-    KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: [server] }),
+    KUBELAB_DNS: JSON.stringify({ ...dnsConfig, servers: [serverAddress] }),
     POD_IP: '127.0.0.1',
   };
   const { stdout } = await execFileAsync(process.execPath, ['--require', preloadPath, '--input-type=module', '-e', lookupScript], {
@@ -127,7 +127,7 @@ t.test('Node.js programs find cluster names with the search list', async (t) => 
 });
 
 t.test('names with many dots are tried as they are first, then with the search list', async (t) => {
-  const server = await startServer(t, 'db.shop.svc.cluster.local');
+  const serverAddress = await startDnsServer(t, 'db.shop.svc.cluster.local');
   // Stands in for the DNS servers of this machine, so that the test never queries them.
   const hostResolverStub = `
     const dns = require('node:dns');
@@ -139,7 +139,7 @@ t.test('names with many dots are tried as they are first, then with the search l
   const directory = t.testdir({ 'machine.cjs': hostResolverStub });
   const preloadPath = fileURLToPath(new URL('../../../assets/bind-pod-address.cjs', import.meta.url));
   const options = ['ndots:1'];
-  const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, options, servers: [server] }) };
+  const env = { ...process.env, KUBELAB_DNS: JSON.stringify({ ...dnsConfig, options, servers: [serverAddress] }) };
   const lookupScript = `
     const { lookup } = require('node:dns');
     for (const name of ['db.shop.svc', 'a.example', 'b.example'])

@@ -19,7 +19,7 @@ const container = { name: 'main', image: 'busybox' };
 t.test('container resources are converted to cgroup settings', async (t) => {
   const cgroupSettings = (resources: object) =>
     toLinuxContainerConfig(shellPod('p', 'true'), { ...container, resources }).resources;
-  const table: [object, object][] = [
+  const cases: [object, object][] = [
     [{}, { cpuQuota: 0, cpuShares: 2, memoryLimitInBytes: 0 }],
     [{ requests: { cpu: '250m' } }, { cpuQuota: 0, cpuShares: 256 }],
     [
@@ -29,7 +29,7 @@ t.test('container resources are converted to cgroup settings', async (t) => {
     [{ limits: { cpu: '1m' } }, { cpuQuota: 1_000, cpuShares: 2 }],
     [{ requests: { cpu: '1000' } }, { cpuShares: 262_144 }],
   ];
-  for (const [resources, expected] of table)
+  for (const [resources, expected] of cases)
     t.match(cgroupSettings(resources), expected, JSON.stringify(resources));
 });
 
@@ -81,19 +81,19 @@ t.test('references select a manifest of an OCI layout', async (t) => {
 });
 
 t.test('files that other users cannot read are hidden, except those that containers need', async (t) => {
-  const top = t.testdir({
+  const root = t.testdir({
     etc: { public: '', 'a key': '', link: t.fixture('symlink', 'a key'), ssl: { key: '' } },
     opt: { 'a key': '', app: { public: '' }, secrets: { key: '' }, node: { bin: { node: '' } } },
   });
   for (const path of ['etc/a key', 'etc/ssl', 'opt/a key', 'opt/secrets', 'opt/node'])
-    chmodSync(`${top}/${path}`, 0o700);
+    chmodSync(`${root}/${path}`, 0o700);
   const hiddenPaths = await findPrivateFiles(world, {
-    configuration: `${top}/etc`,
-    programs: [`${top}/opt`, `${top}/missing`],
-    neededPaths: [`${top}/opt/node/bin`],
+    configuration: `${root}/etc`,
+    programs: [`${root}/opt`, `${root}/missing`],
+    neededPaths: [`${root}/opt/node/bin`],
   });
-  t.strictSame(hiddenPaths.files, [`${top}/etc/a key`]);
-  t.strictSame(hiddenPaths.directories, [`${top}/etc/ssl`, `${top}/opt/secrets`]);
+  t.strictSame(hiddenPaths.files, [`${root}/etc/a key`]);
+  t.strictSame(hiddenPaths.directories, [`${root}/etc/ssl`, `${root}/opt/secrets`]);
 });
 
 t.test('each node has distinct interface and cgroup names', async (t) => {

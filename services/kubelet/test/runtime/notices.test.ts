@@ -6,19 +6,19 @@ import t from 'tap';
 import { StartupNotices } from '../../src/runtime/namespace/notices.js';
 import { world } from '../cluster.js';
 
-const shell = (script: string, notices: StartupNotices) =>
+const spawnShell = (script: string, notices: StartupNotices) =>
   world.processes.spawn({
     command: '/bin/sh',
     args: ['-c', script],
     env: { PATH: '/usr/bin:/bin' },
     workingDirectory: '/',
-    notice: notices.take,
+    notice: notices.onData,
   });
 
 t.test('messages arrive in order, and the pipe is closed after the final message', async () => {
   const notices = new StartupNotices(world, 'ready');
   const script = 'echo first >&3; sleep 0.05; echo ready >&3; sleep 0.2; echo late >&3 || exit 7';
-  const child = await shell(`trap '' PIPE; ${script}`, notices);
+  const child = await spawnShell(`trap '' PIPE; ${script}`, notices);
   while (!notices.has('first')) await notices.waitFor('first', child);
   assert.equal(notices.has('ready'), false);
   while (!notices.has('ready')) await notices.waitFor('ready', child);
@@ -27,7 +27,7 @@ t.test('messages arrive in order, and the pipe is closed after the final message
 
 t.test('waitFor() resolves if the process exits without sending the message', async () => {
   const notices = new StartupNotices(world, 'ready');
-  const child = await shell('exit 3', notices);
+  const child = await spawnShell('exit 3', notices);
   await notices.waitFor('ready', child);
   assert.equal(notices.has('ready'), false);
   assert.equal((await child.exited).exitCode, 3);

@@ -15,10 +15,10 @@ import {
 } from '../../src/runtime/namespace/spec.js';
 import { findSysctlProblem, sysctlsOf } from '../../src/runtime/namespace/sysctls.js';
 import { assertIdsExist } from '../../src/runtime/namespace/user.js';
-import { type VolumeMountsOptions, volumeMounts } from '../../src/runtime/namespace/volume-mounts.js';
+import { type VolumeMountsOptions, planVolumeMounts } from '../../src/runtime/namespace/volume-mounts.js';
 import { freshDirectory, shellPod, world } from '../cluster.js';
 
-const sandboxOf = (spec: object = {}) => ({
+const makeSandbox = (spec: object = {}) => ({
   name: 'p',
   namespace: 'default',
   uid: 'u',
@@ -33,7 +33,7 @@ const sandboxOf = (spec: object = {}) => ({
 const makeLinuxConfig = (securityContext: Container['securityContext'] = {}) =>
   toLinuxContainerConfig(shellPod('p', 'true'), { name: 'main', securityContext });
 
-function specOf(overrides: Partial<SpecInput> = {}) {
+function makeOciSpec(overrides: Partial<SpecInput> = {}) {
   const streams = { stdin: false, stdinOnce: false, tty: false };
   const commandConfig = { command: [], args: [], workingDir: undefined, envs: { A: 'pod' } };
   return buildOciSpec({
@@ -48,7 +48,7 @@ function specOf(overrides: Partial<SpecInput> = {}) {
       ...commandConfig,
     },
     image: { entrypoint: ['run'], cmd: ['x'], env: { A: 'image', B: 'image' }, workingDir: 'srv' },
-    sandbox: sandboxOf(),
+    sandbox: makeSandbox(),
     pausePid: 7,
     targetPid: undefined,
     identity: { uid: 0, gid: 0, groups: [0], home: '/root' },
@@ -67,17 +67,17 @@ function specOf(overrides: Partial<SpecInput> = {}) {
 }
 
 t.test('the process has the image’s settings unless the pod replaces them', async (t) => {
-  const { args, env, cwd } = specOf().process;
+  const { args, env, cwd } = makeOciSpec().process;
   t.strictSame(
     [args, cwd, env.filter((entry) => /^[AB]=/.test(entry))],
     [['run', 'x'], '/srv', ['A=pod', 'B=image']],
   );
-  t.throws(() => specOf({ image: { entrypoint: [], env: {}, workingDir: '' } }), /no command specified/);
+  t.throws(() => makeOciSpec({ image: { entrypoint: [], env: {}, workingDir: '' } }), /no command specified/);
 });
 
 t.test('a container joins the Linux namespaces of its pod', async (t) => {
   const namespacesFor = (spec: object, overrides: Partial<SpecInput> = {}) =>
-    specOf({ sandbox: sandboxOf(spec), ...overrides })
+    makeOciSpec({ sandbox: makeSandbox(spec), ...overrides })
       .linux.namespaces.map(({ type, path }) => path ?? type)
       .join(' ');
   const podNamespaces = '/proc/7/ns/net /proc/7/ns/uts /proc/7/ns/ipc';
@@ -93,7 +93,7 @@ t.test('a container joins the Linux namespaces of its pod', async (t) => {
 
 t.test('if only one host UID is available, it is mapped to the container user', async (t) => {
   const specForUid = (uid: number) =>
-    specOf({ hasSingleId: true, identity: { uid, gid: uid, groups: [uid, 7], home: '/' } });
+    makeOciSpec({ hasSingleId: true, identity: { uid, gid: uid, groups: [uid, 7], home: '/' } });
   t.strictSame(specForUid(999).linux.uidMappings, [{ containerID: 999, hostID: 0, size: 1 }]);
   t.strictSame(specForUid(999).process.user.additionalGids, [], 'the kernel refuses to change groups');
   t.equal(specForUid(0).linux.uidMappings, undefined);
@@ -101,7 +101,7 @@ t.test('if only one host UID is available, it is mapped to the container user', 
 
 t.test('terminals belong to the group tty, unless the mapped GID is too high for devpts', async (t) => {
   const devptsGidOptions = (ip: string) =>
-    specOf({ sandbox: { ...sandboxOf({ hostUsers: false }), ip } })
+    makeOciSpec({ sandbox: { ...makeSandbox({ hostUsers: false }), ip } })
       .mounts.find(({ type }) => type === 'devpts')
       ?.options.filter((option) => option.startsWith('gid='));
   t.strictSame(devptsGidOptions('10.64.127.255'), [`gid=${2 ** 31 - 65_536 + 5}`]);
@@ -111,7 +111,7 @@ t.test('terminals belong to the group tty, unless the mapped GID is too high for
 t.test('an ID outside the pod’s user namespace is rejected, with the valid range', async (t) => {
   const identity = { uid: 1, gid: 1, groups: [1, 100_001], home: '/' };
   t.throws(
-    () => assertIdsExist(identity, sandboxOf({ hostUsers: false })),
+    () => assertIdsExist(identity, makeSandbox({ hostUsers: false })),
     /group 100001: .* ids 0 to 65535/,
   );
 });
@@ -132,7 +132,7 @@ t.test('default capabilities, and the effect of add and drop', async (t) => {
 
 t.test('volumes are mounted in order of depth, following symlinks in the image', async (t) => {
   const mountsFor = (paths: readonly string[], overrides: Partial<VolumeMountsOptions> = {}) =>
-    volumeMounts({
+    planVolumeMounts({
       directory: '/c',
       sandboxDirectory: '/pod',
       mounts: paths.map((containerPath) => ({ containerPath, hostPath: '/volume', lockedMountOptions: [] })),
@@ -162,7 +162,7 @@ t.test('volumes are mounted in order of depth, following symlinks in the image',
 
 t.test('sysctls that affect the host are rejected, and pod sysctls override the defaults', async (t) => {
   const sandboxWithSysctl = (name: string, overrides: object = {}) =>
-    sandboxOf({ securityContext: { sysctls: [{ name, value: '5' }] }, ...overrides });
+    makeSandbox({ securityContext: { sysctls: [{ name, value: '5' }] }, ...overrides });
   const portStartSysctl = 'net.ipv4.ip_unprivileged_port_start';
   t.equal(findSysctlProblem(sandboxWithSysctl(portStartSysctl)), undefined);
   for (const pod of [
@@ -175,7 +175,7 @@ t.test('sysctls that affect the host are rejected, and pod sysctls override the 
     ['net/ipv4/ip_unprivileged_port_start', '5'],
     ['net/ipv4/ping_group_range', '0 65536'],
   ]);
-  t.strictSame(sysctlsOf(sandboxOf({ hostNetwork: true }), 1), []);
+  t.strictSame(sysctlsOf(makeSandbox({ hostNetwork: true }), 1), []);
 });
 
 t.test('the built-in runtime rejects features that need crun or runc, with an install hint', async (t) => {
@@ -183,7 +183,7 @@ t.test('the built-in runtime rejects features that need crun or runc, with an in
   mkdirSync(directory);
   t.teardown(() => rmSync(directory, { recursive: true }));
   const launcher = await Launcher.install(world, { architecture: 'amd64', directory });
-  const run = (spec: ReturnType<typeof specOf>) =>
+  const run = (spec: ReturnType<typeof makeOciSpec>) =>
     buildRunCommand(
       { world, launcher, withoutPivotRoot: false },
       { directory, spec, runtime: { name: 'built-in' }, cgroups: [] },
@@ -191,9 +191,9 @@ t.test('the built-in runtime rejects features that need crun or runc, with an in
     );
   const meminfoMount = { destination: '/proc/meminfo', type: 'bind', source: '/x', options: [] };
   for (const [spec, feature] of [
-    [{ ...specOf(), process: { ...specOf().process, apparmorProfile: 'x' } }, 'AppArmor profiles'],
-    [specOf({ seccomp: { defaultAction: 'SCMP_ACT_NOTIFY' } }), 'the seccomp action SCMP_ACT_NOTIFY'],
-    [specOf({ volumes: [meminfoMount] }), 'a mount at /proc/meminfo'],
+    [{ ...makeOciSpec(), process: { ...makeOciSpec().process, apparmorProfile: 'x' } }, 'AppArmor profiles'],
+    [makeOciSpec({ seccomp: { defaultAction: 'SCMP_ACT_NOTIFY' } }), 'the seccomp action SCMP_ACT_NOTIFY'],
+    [makeOciSpec({ volumes: [meminfoMount] }), 'a mount at /proc/meminfo'],
   ] as const)
     await t.rejects(run(spec), {
       reason: 'CreateContainerError',
@@ -220,7 +220,7 @@ t.test('errors of every OCI runtime are normalized to the wording of containerd 
 
 t.test('a privileged container gets a writable sysfs only where the node can mount one', async (t) => {
   const sysfsAccessMode = (writableSysfs: boolean) =>
-    specOf({ writableSysfs })
+    makeOciSpec({ writableSysfs })
       .mounts.find(({ type }) => type === 'sysfs')
       ?.options.at(-1);
   t.strictSame([sysfsAccessMode(true), sysfsAccessMode(false)], ['rw', 'ro']);

@@ -42,7 +42,7 @@ t.test('connections to pods and Services use the pod IP as their source address'
 });
 
 t.test('servers that listen on all addresses are bound to the pod IP', async (t) => {
-  const server = `
+  const serverScript = `
     const { createServer } = require('node:net');
     const hosts = [{}, { host: null }, { host: '::' }, { host: '127.0.0.1' }];
     for (const [at, host] of hosts.entries()) {
@@ -52,7 +52,7 @@ t.test('servers that listen on all addresses are bound to the pod IP', async (t)
         server.close();
       });
     }`;
-  const child = spawn(process.execPath, ['--require', preloadPath, '-e', server], {
+  const child = spawn(process.execPath, ['--require', preloadPath, '-e', serverScript], {
     env: { POD_IP: '127.64.9.2' },
     stdio: ['ignore', 'pipe', 'inherit'],
   });

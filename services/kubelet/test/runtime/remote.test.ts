@@ -41,13 +41,13 @@ const runUnshared = (program: string, ...args: readonly string[]) =>
  * is empty on success.
  */
 const runInMountNamespace = async (text: string) => {
-  const source = (path: string) => JSON.stringify(new URL(path, import.meta.url));
+  const quotedModuleUrl = (path: string) => JSON.stringify(new URL(path, import.meta.url));
   const imports = `
     import { createRealWorld } from ${JSON.stringify(import.meta.resolve('@kubelab/world'))};
-    import { diskUse } from ${source('../../src/machine/disk-use.adapter.js')};
-    import { endRemoteNode } from ${source('../../src/runtime/remote/node.js')};
-    import { RemoteRuntime } from ${source('../../src/runtime/remote/runtime.js')};
-    import { serveCri } from ${source('fake-cri.js')};
+    import { diskUse } from ${quotedModuleUrl('../../src/machine/disk-use.adapter.js')};
+    import { endRemoteNode } from ${quotedModuleUrl('../../src/runtime/remote/node.js')};
+    import { RemoteRuntime } from ${quotedModuleUrl('../../src/runtime/remote/runtime.js')};
+    import { serveCri } from ${quotedModuleUrl('fake-cri.js')};
     const world = createRealWorld({ host: 'remote-test' });`;
   const args = ['--input-type=module', '--eval', `${imports}${text}process.exit();`];
   const { stderr } = await runUnshared(process.execPath, ...args).catch((error) => error);
@@ -150,13 +150,13 @@ t.test('only two conditions decide whether a runtime is ready, and systemd gets 
   });
   t.equal((await runtime.status()).problem, 'NetworkReady: no plugin');
   await runtime.RunPodSandbox(pod);
-  const table = [
+  const cases = [
     ['SYSTEMD', false, '/kubelab.slice'],
     ['CGROUPFS', true, '/k8s.io'],
     [undefined, true, '/kubelab.slice'],
     [undefined, false, '/k8s.io'],
   ] as const;
-  for (const [attempt, row] of table.entries()) {
+  for (const [attempt, row] of cases.entries()) {
     [cgroupDriver, hasSystemdCgroup] = row;
     await runtime.status();
     await runtime.CreateContainer('u', { ...container, attempt });
@@ -168,12 +168,12 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
   const directory = t.testdir({});
   const socketDirectory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
   const images = { numbered: { uid: { value: 7 } }, named: { username: 'web' }, plain: {} };
-  const users: unknown[] = [];
+  const sentIdentities: unknown[] = [];
   const stopServer = await serveCri(`${socketDirectory}/s`, {
     imageStatus: ({ image }) => ({ image: images[image?.image as keyof typeof images] }),
     createContainer: ({ config }) => {
       const { runAsUser, runAsUsername, runAsGroup } = config?.linux?.securityContext ?? {};
-      users.push([runAsUser?.value ?? runAsUsername, runAsGroup?.value]);
+      sentIdentities.push([runAsUser?.value ?? runAsUsername, runAsGroup?.value]);
       return { containerId: 'c' };
     },
   });
@@ -202,7 +202,7 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
   for (const image of Object.keys(images)) await createContainer(image, { runAsGroup: 5 });
   await createContainer('named', { runAsUser: 9, runAsGroup: 5 });
   await createContainer('named', {});
-  t.strictSame(users, [
+  t.strictSame(sentIdentities, [
     [7, 5],
     ['web', 5],
     [0, 5],
@@ -213,7 +213,7 @@ t.test('a pod that only sets a group runs with the user of its image', async (t)
 
 t.test('newer fields are only sent to a runtime that knows them', async (t) => {
   const socketDirectory = await mkdtemp(`${tmpdir()}/kubelab-cri-`);
-  const sent: unknown[] = [];
+  const sentSettings: unknown[] = [];
   let supportsNewFields = false;
   const stopServer = await serveCri(`${socketDirectory}/s`, {
     status: () => ({
@@ -221,7 +221,7 @@ t.test('newer fields are only sent to a runtime that knows them', async (t) => {
       features: { supplementalGroupsPolicy: supportsNewFields },
     }),
     createContainer: ({ config }) => {
-      sent.push({ ...config?.linux?.securityContext, mount: config?.mounts.at(-1) });
+      sentSettings.push({ ...config?.linux?.securityContext, mount: config?.mounts.at(-1) });
       return { containerId: 'c' };
     },
   });
@@ -249,7 +249,7 @@ t.test('newer fields are only sent to a runtime that knows them', async (t) => {
   await t.rejects(runtime.CreateContainer('u', { ...container, mounts }), /recursiveReadOnly/);
   supportsNewFields = true;
   await runtime.CreateContainer('u', { ...container, linux, mounts });
-  t.match(sent, [
+  t.match(sentSettings, [
     {
       supplementalGroupsPolicy: 'Strict',
       apparmor: { profileType: 'Localhost', localhostRef: 'web' },
@@ -267,9 +267,9 @@ t.test('names of sysctls are sent with dots', async (t) => {
   ];
   const spec = { containers: [], securityContext: { sysctls: sysctlNames.map((name) => ({ name, value: '1' })) } };
   const linux = toLinuxSandboxConfig({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'p' }, spec });
-  const sent = toSandboxConfig({ ...pod, linux }, { node: '', logDirectory: '', attempt: 0 }).linux?.sysctls;
+  const sentSysctls = toSandboxConfig({ ...pod, linux }, { node: '', logDirectory: '', attempt: 0 }).linux?.sysctls;
   t.strictSame(
-    sent?.map(({ key }) => key),
+    sentSysctls?.map(({ key }) => key),
     ['kernel.shm_rmid_forced', 'net.ipv4.conf.eth0/7.rp_filter', 'net.ipv4.conf.eth0/8.rp_filter'],
   );
 });
@@ -290,9 +290,9 @@ t.test('on a full disk, unused images are removed, the least recently used first
   const socket = `${await mkdtemp(`${tmpdir()}/cri-`)}/s`;
   const removalAttempts: string[] = [];
   let nowMs = 0;
-  let used = 'sha256:a';
+  let imageInUse = 'sha256:a';
   const image = (id: string, pinned = false) => ({ id: `sha256:${id}`, repoTags: [`${id}:1`], pinned });
-  const stop = await serveCri(socket, {
+  const stopServer = await serveCri(socket, {
     listImages: () => ({
       images: [
         image('pause', true),
@@ -304,7 +304,7 @@ t.test('on a full disk, unused images are removed, the least recently used first
       ],
     }),
     // The second container belongs to another CRI client and refers to its image by tag.
-    listContainers: () => ({ containers: [{ imageRef: used }, { image: { image: 'd:1' } }] }),
+    listContainers: () => ({ containers: [{ imageRef: imageInUse }, { image: { image: 'd:1' } }] }),
     removeImage: ({ image: spec }) => {
       removalAttempts.push(spec?.image ?? '');
       if (spec?.image === 'sha256:b') throw new Error('busy');
@@ -316,14 +316,14 @@ t.test('on a full disk, unused images are removed, the least recently used first
   const runtime = new RemoteRuntime({ world, dataDirectory: directory, socket, nodeIp: '10.0.0.1' });
   t.teardown(() => {
     runtime.close();
-    stop();
+    stopServer();
   });
   await runtime.CollectImages(async () => true);
   t.strictSame(removalAttempts, [], 'all images are too new');
   nowMs = 300_000;
   await runtime.CollectImages(async () => false);
   t.strictSame(removalAttempts, [], 'the disk is not full');
-  used = 'sha256:none';
+  imageInUse = 'sha256:none';
   nowMs = 500_000;
   await t.rejects(
     runtime.CollectImages(async () => removalAttempts.length < 3),

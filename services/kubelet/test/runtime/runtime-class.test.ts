@@ -15,7 +15,7 @@ import {
   mainContainerStatus,
   PodApi,
   shellPod,
-  startKubeletOn,
+  startKubeletWithRuntime,
   world,
 } from '../cluster.js';
 
@@ -71,7 +71,7 @@ t.test(
   'a pod whose RuntimeClass has an unknown handler waits, with the same Event as in Kubernetes',
   async (t) => {
     const api = createApiWithClasses('process', 'runc', 'kata');
-    const kubelet = await startKubeletOn(runtimeOpener('process'), freshDirectory(), api);
+    const kubelet = await startKubeletWithRuntime(runtimeOpener('process'), freshDirectory(), api);
     t.teardown(() => kubelet.destroy());
     t.strictSame(handlers, ['', 'process', 'runc']);
     for (const runtimeClassName of ['process', 'runc', 'kata', 'gone'])
@@ -79,9 +79,9 @@ t.test(
     await eventually('the pod with a known handler runs', isRunning(api, 'process'));
     await eventually("the pod with containerd's default runs", isRunning(api, 'runc'));
     const eventPrefix = 'FailedCreatePodSandBox: Failed to create pod sandbox: ';
-    const unknown =
+    const unknownHandlerError =
       'rpc error: code = Unknown desc = failed to get sandbox runtime: no runtime for "kata" is configured';
-    await eventually('an event', () => eventsOf(api, 'kata').includes(`${eventPrefix}${unknown}`));
+    await eventually('an event', () => eventsOf(api, 'kata').includes(`${eventPrefix}${unknownHandlerError}`));
     const missingClassError = 'failed to get RuntimeClass gone: runtimeclass.node.k8s.io "gone" not found';
     await eventually('an event', () => eventsOf(api, 'gone').includes(`${eventPrefix}${missingClassError}`));
     t.equal(mainContainerStatus(api.pod('kata'))?.state?.running, undefined);
@@ -90,7 +90,7 @@ t.test(
 
 /** The test server's connection handler. It ignores errors, because TCP probes reset their connections. */
 const connectionHandler = '(s) => s.on("error", () => {}).end("hello")';
-const server = `require("net").createServer(${connectionHandler}).listen(8080, process.env.POD_IP)`;
+const serverScript = `require("net").createServer(${connectionHandler}).listen(8080, process.env.POD_IP)`;
 
 /** Checks exec, stats, logs and port-forward for the pods of both runtimes. */
 async function checkPodAccess(t: Test, runtime: ContainerRuntime): Promise<void> {
@@ -114,7 +114,7 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
   if (missing.length > 0) return void t.pass(t.name, { skip: `needs ${missing.join('; ')}` });
   const directory = freshDirectory();
   const api = createApiWithClasses('process', 'namespace');
-  let kubelet = await startKubeletOn(runtimeOpener('namespace'), directory, api);
+  let kubelet = await startKubeletWithRuntime(runtimeOpener('namespace'), directory, api);
   t.teardown(async () => {
     await kubelet.stop();
     await stopAllPods(world, { dataDirectory: `${directory}/node` });
@@ -126,7 +126,7 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
   for (const name of podNames) {
     const spec = name === 'default' ? {} : { runtimeClassName: name };
     const container = { readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 1 } };
-    api.putPod(shellPod(name, `exec '${process.execPath}' -e '${server}'`, spec, container));
+    api.putPod(shellPod(name, `exec '${process.execPath}' -e '${serverScript}'`, spec, container));
   }
   for (const name of podNames) await eventually(`${name} is ready`, () => mainContainerStatus(api.pod(name))?.ready);
 
@@ -134,7 +134,7 @@ t.test('a namespace runtime node runs pods with the handler `process` as host pr
   t.equal(new Set(podNames.map((name) => api.pod(name)?.status?.podIP)).size, 3, 'each pod has a distinct IP');
 
   await kubelet.stop();
-  kubelet = await startKubeletOn(runtimeOpener('namespace'), directory, api);
+  kubelet = await startKubeletWithRuntime(runtimeOpener('namespace'), directory, api);
   await checkPodAccess(t, kubelet.runtime);
   api.putPod(shellPod('later', 'exec sleep 600', { runtimeClassName: 'process' }));
   await eventually('a later pod runs', isRunning(api, 'later'));

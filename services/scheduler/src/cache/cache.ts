@@ -18,7 +18,7 @@ interface CachedPod {
  * The scheduler's view of the nodes and their pods. When the scheduler picks a node, it assumes the pod there
  * (`assume`), so that the pod's resources count before the binding completes. The assumption ends when the
  * watch reports the bound pod (`putPod`), the binding fails (`forget`), or the watch event does not arrive in
- * time (`expire`). `takeChanged` returns the nodes that changed since its last call.
+ * time (`expire`). `takeChangedNodes` returns the nodes that changed since its last call.
  */
 export class SchedulerCache {
   readonly #nodes = new Map<string, NodeInfo>();
@@ -121,7 +121,7 @@ export class SchedulerCache {
   }
 
   /** Returns the nodes that changed since the last call. The value of a deleted node is undefined. */
-  takeChanged(): [string, NodeInfo | undefined][] {
+  takeChangedNodes(): [string, NodeInfo | undefined][] {
     const changedNodes = [...this.#changedNodeNames].map((name): [string, NodeInfo | undefined] => [
       name,
       this.#nodes.get(name),

@@ -38,7 +38,7 @@ export class DomainCounts {
   }
 
   /** Updates the counts for a node that changed or was deleted. */
-  take(name: string, node: NodeInfo | undefined): void {
+  updateNode(name: string, node: NodeInfo | undefined): void {
     const previousCount = this.#countsByNode.get(name);
     const value = getField(node?.labels, this.#query.topologyKey);
     const isCounted = node !== undefined && value !== undefined && this.#query.includesNode(node);

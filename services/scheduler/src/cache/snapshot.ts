@@ -32,7 +32,7 @@ export class Snapshot {
   /** The names of changed nodes, oldest first. The first entry has the position `#changeLogStart`. */
   #changeLog: string[] = [];
   #changeLogStart = 0;
-  readonly terms = new TermIndex();
+  readonly affinityTerms = new TermIndex();
 
   /** The nodes in the order in which the scheduler evaluates them. */
   get nodes(): readonly NodeInfo[] {
@@ -52,13 +52,13 @@ export class Snapshot {
   update(cache: SchedulerCache): number {
     let needsReorder = false;
     let copiedCount = 0;
-    for (const [name, node] of cache.takeChanged()) {
+    for (const [name, node] of cache.takeChangedNodes()) {
       const oldNode = this.#nodesByName.get(name);
       if (oldNode === undefined && node === undefined) continue;
       if (oldNode !== undefined && oldNode.generation === node?.generation) continue;
       const newNode = node?.clone();
       copiedCount += 1;
-      this.terms.updateNode(oldNode, newNode);
+      this.affinityTerms.updateNode(oldNode, newNode);
       this.#countImages(oldNode, newNode);
       if (newNode === undefined) this.#nodesByName.delete(name);
       else this.#nodesByName.set(name, newNode);
@@ -82,11 +82,11 @@ export class Snapshot {
     const logEnd = this.#changeLogStart + this.#changeLog.length;
     if (cached === undefined || cached.position < this.#changeLogStart) {
       cached = { counts: new DomainCounts(query), position: logEnd };
-      for (const node of this.#nodes) cached.counts.take(node.name, node);
+      for (const node of this.#nodes) cached.counts.updateNode(node.name, node);
     }
     for (let index = cached.position; index < logEnd; index += 1) {
       const name = this.#changeLog[index - this.#changeLogStart] ?? '';
-      cached.counts.take(name, this.#nodesByName.get(name));
+      cached.counts.updateNode(name, this.#nodesByName.get(name));
     }
     cached.position = logEnd;
     this.#countsByQuery.delete(query.key);
@@ -110,14 +110,14 @@ export class Snapshot {
 
   /** Orders the nodes by taking one of each zone in turn. */
   #interleaveZones(): void {
-    const zones = new Map<string, NodeInfo[]>();
+    const nodesByZone = new Map<string, NodeInfo[]>();
     for (const node of this.#nodesByName.values()) {
       const zone = zoneOf(node.node);
-      const zoneNodes = zones.get(zone);
-      if (zoneNodes === undefined) zones.set(zone, [node]);
+      const zoneNodes = nodesByZone.get(zone);
+      if (zoneNodes === undefined) nodesByZone.set(zone, [node]);
       else zoneNodes.push(node);
     }
-    const zoneLists = [...zones.values()];
+    const zoneLists = [...nodesByZone.values()];
     const largestZoneSize = Math.max(0, ...zoneLists.map((zoneNodes) => zoneNodes.length));
     this.#nodes = [];
     this.#indexByName.clear();

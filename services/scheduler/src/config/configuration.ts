@@ -1,4 +1,4 @@
-import { parseFirstDocument, yamlNodes } from '@kubelab/api';
+import { parseFirstDocument, parseYamlNodes } from '@kubelab/api';
 import type { Handle, Plugin } from '../framework/contract.js';
 import { type ExtensionPoint, extensionPoints, type Profile } from '../framework/profile.js';
 import { allPlugins } from '../plugins/index.js';
@@ -55,7 +55,7 @@ export const defaultConfiguration: Configuration = {
  * Throws UserFileError for invalid YAML, and a ConfigError that names the field for an invalid configuration.
  */
 export function parseConfiguration(text: string): Configuration {
-  const root = new ConfigReader(parseFirstDocument(text), 'config', yamlNodes(text, { firstOnly: true })[0]);
+  const root = new ConfigReader(parseFirstDocument(text), 'config', parseYamlNodes(text, { firstOnly: true })[0]);
   if (root.field('apiVersion').string() !== apiVersion)
     root.field('apiVersion').fail(`must be ${apiVersion}`);
   root.field('kind').oneOf(['KubeSchedulerConfiguration']);

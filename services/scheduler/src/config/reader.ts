@@ -52,9 +52,9 @@ export class ConfigReader {
   allowFields(...names: readonly string[]): this {
     if (this.isAbsent) return this;
     if (typeof this.value !== 'object' || Array.isArray(this.value)) this.fail('must be an object');
-    const unknown = Object.keys(propertiesOf(this.value)).find((name) => !names.includes(name));
-    if (unknown !== undefined)
-      throw new ConfigError(`${this.path}: unknown field "${unknown}"`, this.#yamlField(unknown)?.line);
+    const unknownField = Object.keys(propertiesOf(this.value)).find((name) => !names.includes(name));
+    if (unknownField !== undefined)
+      throw new ConfigError(`${this.path}: unknown field "${unknownField}"`, this.#yamlField(unknownField)?.line);
     return this;
   }
 

@@ -36,14 +36,14 @@ export function createPoolFinder(
   rules: readonly DeviceTaintRule[] = [],
 ): (node: Node) => Pool[] {
   const slicesByNode = groupBy(slices, ({ spec }) => spec.nodeName ?? '');
-  const shared = (slicesByNode.get('') ?? []).map((slice) => ({
+  const multiNodeSlices = (slicesByNode.get('') ?? []).map((slice) => ({
     slice,
     matches: compileNodeTerms(slice.spec.nodeSelector?.nodeSelectorTerms ?? []),
   }));
   return (node) => {
-    const accessibleSlices = shared.filter(({ slice, matches }) => slice.spec.allNodes === true || matches(node));
-    const usable = [...(slicesByNode.get(node.metadata.name) ?? []), ...accessibleSlices.map(({ slice }) => slice)];
-    const slicesByPool = groupBy(usable, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
+    const accessibleSlices = multiNodeSlices.filter(({ slice, matches }) => slice.spec.allNodes === true || matches(node));
+    const usableSlices = [...(slicesByNode.get(node.metadata.name) ?? []), ...accessibleSlices.map(({ slice }) => slice)];
+    const slicesByPool = groupBy(usableSlices, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
     return [...slicesByPool].map(([id, poolSlices]) => buildPool(id, poolSlices, rules));
   };
 }

@@ -50,14 +50,14 @@ export class DeviceSearch {
   }
 
   #checkClaimSizes(): void {
-    const sizes = new Map<string, number>();
+    const deviceCountByClaim = new Map<string, number>();
     for (const request of this.#requests) {
       if (request[0] === undefined) continue;
       const key = keyOf(request[0].claim);
       const minCount = Math.min(...request.map((alternative) => this.#requiredCountOf(alternative)));
-      sizes.set(key, (sizes.get(key) ?? 0) + minCount);
+      deviceCountByClaim.set(key, (deviceCountByClaim.get(key) ?? 0) + minCount);
     }
-    for (const [key, size] of sizes)
+    for (const [key, size] of deviceCountByClaim)
       if (size > claimDevicesMax)
         throw new AllocationError(
           `claim ${key}: number of requested devices ${size} exceeds the claim limit of ${claimDevicesMax}`,
@@ -95,14 +95,14 @@ export class DeviceSearch {
   }
 
   #canChoose({ alternative, offeredDevice }: DeviceChoice): boolean {
-    const siblings = this.#choicesOfClaim(alternative);
-    const competingChoices = alternative.adminAccess ? siblings : this.#choices;
+    const sameClaimChoices = this.#choicesOfClaim(alternative);
+    const competingChoices = alternative.adminAccess ? sameClaimChoices : this.#choices;
     if (!this.#isAvailable(alternative, offeredDevice) || competingChoices.some((choice) => choice.offeredDevice === offeredDevice))
       return false;
     return (alternative.claim.spec.devices?.constraints ?? []).every((constraint) => {
       const { matchAttribute } = constraint;
       if (matchAttribute === undefined || !appliesTo(constraint, alternative)) return true;
-      const referenceDevice = siblings.find((choice) => appliesTo(constraint, choice.alternative))?.offeredDevice ?? offeredDevice;
+      const referenceDevice = sameClaimChoices.find((choice) => appliesTo(constraint, choice.alternative))?.offeredDevice ?? offeredDevice;
       const value = attributeOf(offeredDevice, matchAttribute);
       return value !== undefined && deepEqual(value, attributeOf(referenceDevice, matchAttribute));
     });
@@ -154,6 +154,6 @@ export class DeviceSearch {
 
 /** An attribute's name may omit the domain if that is the device's driver. */
 function attributeOf({ device: { attributes }, slice }: OfferedDevice, name: string) {
-  const [domain, short = ''] = name.split('/');
-  return getField(attributes, name) ?? (domain === slice.driver ? getField(attributes, short) : undefined);
+  const [domain, unqualifiedName = ''] = name.split('/');
+  return getField(attributes, name) ?? (domain === slice.driver ? getField(attributes, unqualifiedName) : undefined);
 }

@@ -1,5 +1,5 @@
 import type { Pod, PodAffinityTerm } from '@kubelab/api';
-import { compileSelector, type Labels, type Selector, selectorWithKeys } from './selector.js';
+import { compileSelector, type Labels, type Selector, compileSelectorWithKeys } from './selector.js';
 
 /**
  * A compiled PodAffinityTerm. Equal terms of different pods have the same `text` and are counted together.
@@ -23,7 +23,7 @@ export function compileTerm(pod: Pod, term: PodAffinityTerm, weight = 1): Affini
     listedNamespaces.length === 0 && term.namespaceSelector === undefined ? [podNamespace] : listedNamespaces,
   );
   const labelKeys = { match: term.matchLabelKeys, mismatch: term.mismatchLabelKeys };
-  const selector = selectorWithKeys(term.labelSelector, pod.metadata.labels, labelKeys);
+  const selector = compileSelectorWithKeys(term.labelSelector, pod.metadata.labels, labelKeys);
   const namespaceSelector =
     term.namespaceSelector === undefined ? undefined : compileSelector(term.namespaceSelector);
   const text = [

@@ -38,36 +38,36 @@ function parseCached(cache: Map<string, number>, text: string, unitNanos: bigint
   return value;
 }
 
-const unitsOf = (text: string): number => parseCached(parsedUnits, text, 1_000_000_000n);
+const parseUnits = (text: string): number => parseCached(parsedUnits, text, 1_000_000_000n);
 const parseMillis = (text: string): number => parseCached(parsedMillis, text, 1_000_000n);
 
 type Quantities = Readonly<Record<string, string>> | undefined;
 type ResourceTotals = Map<string, number>;
 
 function quantityOf(name: string, text: string): number {
-  return name === 'cpu' ? parseMillis(text) : unitsOf(text);
+  return name === 'cpu' ? parseMillis(text) : parseUnits(text);
 }
 
-function addQuantities(sum: ResourceTotals, quantities: Quantities): void {
+function addQuantities(totals: ResourceTotals, quantities: Quantities): void {
   for (const name in quantities)
-    sum.set(name, (sum.get(name) ?? 0) + quantityOf(name, quantities[name] ?? '0'));
+    totals.set(name, (totals.get(name) ?? 0) + quantityOf(name, quantities[name] ?? '0'));
 }
 
 function raiseToMax(peak: ResourceTotals, other: ReadonlyMap<string, number>): void {
   for (const [name, value] of other) if (value > (peak.get(name) ?? 0)) peak.set(name, value);
 }
 
-function toAmounts(sum: ReadonlyMap<string, number>): Amounts {
+function toAmounts(totals: ReadonlyMap<string, number>): Amounts {
   let scalars: Map<string, number> | undefined;
-  for (const [name, value] of sum) {
+  for (const [name, value] of totals) {
     if (name === 'cpu' || name === 'memory' || name === 'ephemeral-storage' || name === 'pods') continue;
     scalars ??= new Map();
     scalars.set(name, value);
   }
   return {
-    milliCpu: sum.get('cpu') ?? 0,
-    memoryBytes: sum.get('memory') ?? 0,
-    ephemeralBytes: sum.get('ephemeral-storage') ?? 0,
+    milliCpu: totals.get('cpu') ?? 0,
+    memoryBytes: totals.get('memory') ?? 0,
+    ephemeralBytes: totals.get('ephemeral-storage') ?? 0,
     scalars,
   };
 }
@@ -84,20 +84,20 @@ function isResizeInfeasible({ status }: Pod): boolean {
  * the current amounts (KEP-1287).
  */
 function containerRequests(pod: Pod, container: Container, withDefaults: boolean): ResourceTotals {
-  const sum: ResourceTotals = new Map();
+  const totals: ResourceTotals = new Map();
   const statuses = [...(pod.status?.containerStatuses ?? []), ...(pod.status?.initContainerStatuses ?? [])];
   const status = statuses.find(({ name }) => name === container.name);
-  if (status?.allocatedResources === undefined || !isResizeInfeasible(pod)) addQuantities(sum, container.resources?.requests);
+  if (status?.allocatedResources === undefined || !isResizeInfeasible(pod)) addQuantities(totals, container.resources?.requests);
   for (const statusRequests of [status?.allocatedResources, status?.resources?.requests]) {
     const statusTotals: ResourceTotals = new Map();
     addQuantities(statusTotals, statusRequests);
-    raiseToMax(sum, statusTotals);
+    raiseToMax(totals, statusTotals);
   }
   if (withDefaults) {
-    if (!sum.has('cpu')) sum.set('cpu', defaultMilliCpu);
-    if (!sum.has('memory')) sum.set('memory', defaultMemoryBytes);
+    if (!totals.has('cpu')) totals.set('cpu', defaultMilliCpu);
+    if (!totals.has('memory')) totals.set('memory', defaultMemoryBytes);
   }
-  return sum;
+  return totals;
 }
 
 /**
@@ -114,16 +114,16 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
   };
   for (const container of spec?.containers ?? [])
     addTotals(total, containerRequests(pod, container, options.withDefaults && podLevelRequests === undefined));
-  const sidecars: ResourceTotals = new Map();
+  const sidecarTotals: ResourceTotals = new Map();
   const initPeak: ResourceTotals = new Map();
   for (const container of spec?.initContainers ?? []) {
     const initRequests = containerRequests(pod, container, options.withDefaults && podLevelRequests === undefined);
     if (container.restartPolicy === 'Always') {
       addTotals(total, initRequests);
-      addTotals(sidecars, initRequests);
-      raiseToMax(initPeak, sidecars);
+      addTotals(sidecarTotals, initRequests);
+      raiseToMax(initPeak, sidecarTotals);
     } else {
-      addTotals(initRequests, sidecars);
+      addTotals(initRequests, sidecarTotals);
       raiseToMax(initPeak, initRequests);
     }
   }
@@ -139,9 +139,9 @@ export function podRequests(pod: Pod, options: { readonly withDefaults: boolean 
 
 /** Returns a node's allocatable resources and its maximum number of pods. */
 export function nodeAmounts(node: Node): { readonly amounts: Amounts; readonly podsMax: number } {
-  const sum: ResourceTotals = new Map();
-  addQuantities(sum, node.status?.allocatable);
-  return { amounts: toAmounts(sum), podsMax: sum.get('pods') ?? 0 };
+  const totals: ResourceTotals = new Map();
+  addQuantities(totals, node.status?.allocatable);
+  return { amounts: toAmounts(totals), podsMax: totals.get('pods') ?? 0 };
 }
 
 export function requestsNothing(amounts: Amounts): boolean {

@@ -214,7 +214,7 @@ export interface Nominations {
 /** The dependencies of plugins. */
 export interface Handle extends Versioned {
   /** Called with the number of victims when a preemption begins. */
-  readonly onPreemption?: (victims: number) => void;
+  readonly onPreemption?: (victimCount: number) => void;
   readonly listers: Listers;
   readonly nominations: Nominations;
   readonly actions: SchedulerActions;

@@ -33,7 +33,7 @@ export interface PodInfo {
   readonly claimKeys: readonly string[];
   readonly terminating: boolean;
   /** Milliseconds since the epoch, or Infinity if the pod has not started. */
-  readonly startedMs: number;
+  readonly startedAtMs: number;
 }
 
 const emptyList: readonly never[] = [];
@@ -81,7 +81,7 @@ export function claimNames(pod: Pod): ClaimName[] {
 
 export function createPodInfo(pod: Pod): PodInfo {
   const namespace = pod.metadata.namespace ?? '';
-  const started = pod.status?.startTime;
+  const startTime = pod.status?.startTime;
   return {
     pod,
     key: keyOf(pod),
@@ -96,6 +96,6 @@ export function createPodInfo(pod: Pod): PodInfo {
     matchesNode: compileRequiredAffinity(pod),
     claimKeys: claimNames(pod).map(({ name }) => `${namespace}/${name}`),
     terminating: pod.metadata.deletionTimestamp !== undefined,
-    startedMs: started === undefined ? Number.POSITIVE_INFINITY : Date.parse(started),
+    startedAtMs: startTime === undefined ? Number.POSITIVE_INFINITY : Date.parse(startTime),
   };
 }

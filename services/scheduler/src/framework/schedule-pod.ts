@@ -21,7 +21,7 @@ export type Decision =
       readonly feasibleNodes: readonly NodeInfo[];
       readonly refused: readonly RejectedNode[];
       /** Undefined if only one node was feasible, because nothing had to be scored. */
-      readonly scored: NodeScores | undefined;
+      readonly nodeScores: NodeScores | undefined;
     }
   | {
       readonly kind: 'unfit';
@@ -84,14 +84,14 @@ export function schedulePod(context: CycleContext, pod: PodInfo): Decision {
   }
   const [firstFeasible] = feasibleNodes;
   if (firstFeasible === undefined) return unschedulableDecision(context, search);
-  if (feasibleNodes.length === 1) return { kind: 'fits', node: firstFeasible, feasibleNodes, refused, scored: undefined };
-  const scored = scoreNodes(profile, pod, feasibleNodes, snapshot);
+  if (feasibleNodes.length === 1) return { kind: 'fits', node: firstFeasible, feasibleNodes, refused, nodeScores: undefined };
+  const nodeScores = scoreNodes(profile, pod, feasibleNodes, snapshot);
   return {
     kind: 'fits',
-    node: selectBestNode(feasibleNodes, scored.totals, context.random),
+    node: selectBestNode(feasibleNodes, nodeScores.totals, context.random),
     feasibleNodes,
     refused,
-    scored,
+    nodeScores,
   };
 }
 
@@ -102,14 +102,14 @@ function selectBestNode(
   random: CycleContext['random'],
 ): NodeInfo {
   let highestScore = Number.NEGATIVE_INFINITY;
-  let ties = 0;
+  let tieCount = 0;
   for (const total of totals) {
     if (total > highestScore) {
       highestScore = total;
-      ties = 1;
-    } else if (total === highestScore) ties += 1;
+      tieCount = 1;
+    } else if (total === highestScore) tieCount += 1;
   }
-  let tiesToSkip = ties > 1 ? random.int(ties) : 0;
+  let tiesToSkip = tieCount > 1 ? random.int(tieCount) : 0;
   let bestIndex = totals.indexOf(highestScore);
   for (; tiesToSkip > 0; tiesToSkip -= 1) bestIndex = totals.indexOf(highestScore, bestIndex + 1);
   const node = nodes[bestIndex];
@@ -262,10 +262,10 @@ class NodeSearch {
       (other) => other.key !== this.#pod.key && other.priority >= this.#pod.priority,
     );
     if (competingPods.length === 0) return this.#runFilters(node);
-    const withNominated = node.clone();
-    for (const other of competingPods) this.addPod(other, withNominated);
-    const status = this.#runFilters(withNominated);
-    for (const other of competingPods) this.removePod(other, withNominated);
+    const nodeWithNominatedPods = node.clone();
+    for (const other of competingPods) this.addPod(other, nodeWithNominatedPods);
+    const status = this.#runFilters(nodeWithNominatedPods);
+    for (const other of competingPods) this.removePod(other, nodeWithNominatedPods);
     return status ?? this.#runFilters(node);
   }
 

@@ -45,7 +45,7 @@ export function normalizeToMax(scores: number[], reverse = false): void {
   let max = 0;
   for (const score of scores) if (score > max) max = score;
   for (let index = 0; index < scores.length; index += 1) {
-    const share = max === 0 ? 0 : Math.trunc((100 * (scores[index] ?? 0)) / max);
-    scores[index] = reverse ? 100 - share : share;
+    const scaledScore = max === 0 ? 0 : Math.trunc((100 * (scores[index] ?? 0)) / max);
+    scores[index] = reverse ? 100 - scaledScore : scaledScore;
   }
 }

@@ -21,10 +21,10 @@ const matchNothing: Selector = { text: '<nothing>', isEmpty: true, matches: () =
 /** A missing selector matches nothing, and an empty selector (`{}`) matches everything. */
 export function compileSelector(selector: SelectorLike | undefined | null): Selector {
   const requirements = requirementsOf(selector);
-  return requirements === undefined ? matchNothing : selectorOf(requirements);
+  return requirements === undefined ? matchNothing : compileRequirements(requirements);
 }
 
-export function selectorOf(requirements: readonly Requirement[]): Selector {
+export function compileRequirements(requirements: readonly Requirement[]): Selector {
   const [firstRequirement] = requirements;
   const text = requirements.map(requirementText).sort().join(' & ');
   const isEmpty = requirements.length === 0;
@@ -42,7 +42,7 @@ export function selectorOf(requirements: readonly Requirement[]): Selector {
  * matchLabelKeys, and `key NotIn (value)` for each of mismatchLabelKeys (KEP-3243, KEP-3633). Keys that the
  * pod does not have are ignored.
  */
-export function selectorWithKeys(
+export function compileSelectorWithKeys(
   selector: SelectorLike | undefined,
   labels: Labels,
   keys: { readonly match?: readonly string[] | undefined; readonly mismatch?: readonly string[] | undefined },
@@ -54,5 +54,5 @@ export function selectorWithKeys(
       const value = getField(labels, key);
       return value === undefined ? [] : [{ key, operator, values: [value] }];
     });
-  return selectorOf([...requirements, ...requirementsForKeys(keys.match, 'In'), ...requirementsForKeys(keys.mismatch, 'NotIn')]);
+  return compileRequirements([...requirements, ...requirementsForKeys(keys.match, 'In'), ...requirementsForKeys(keys.mismatch, 'NotIn')]);
 }

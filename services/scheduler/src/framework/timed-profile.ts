@@ -13,14 +13,14 @@ export type PluginTimes = Map<string, number>;
  */
 export function timedProfile(profile: Profile, now: () => number, times: PluginTimes): Profile {
   const wrappers = new Map<Plugin, Plugin>();
-  const timed = (plugin: Plugin): Plugin => {
+  const wrapPlugin = (plugin: Plugin): Plugin => {
     const wrapper = wrappers.get(plugin) ?? timedPlugin(plugin, now, times);
     wrappers.set(plugin, wrapper);
     return wrapper;
   };
   const { plugins } = profile;
-  const [preFilter, filter] = [plugins.preFilter.map(timed), plugins.filter.map(timed)];
-  const [preScore, score] = [plugins.preScore.map(timed), plugins.score.map(timed)];
+  const [preFilter, filter] = [plugins.preFilter.map(wrapPlugin), plugins.filter.map(wrapPlugin)];
+  const [preScore, score] = [plugins.preScore.map(wrapPlugin), plugins.score.map(wrapPlugin)];
   return { ...profile, plugins: { ...plugins, preFilter, filter, preScore, score } };
 }
 

@@ -8,18 +8,18 @@ import { defaultResources, type ResourceWeight, resourceShares, type Share } fro
 function balanceScore(shares: readonly Share[]): number {
   let count = 0;
   let sum = 0;
-  let squares = 0;
+  let sumOfSquares = 0;
   for (const { capacity, requested } of shares) {
     if (capacity === 0) continue;
     const fraction = Math.min(1, requested / capacity);
     count += 1;
     sum += fraction;
-    squares += fraction * fraction;
+    sumOfSquares += fraction * fraction;
   }
   if (count < 2) return 100;
   const mean = sum / count;
   // For two resources the standard deviation is half of their difference.
-  const deviation = Math.sqrt(Math.max(0, squares / count - mean * mean));
+  const deviation = Math.sqrt(Math.max(0, sumOfSquares / count - mean * mean));
   return Math.trunc((1 - deviation) * 100 + 1e-9);
 }
 

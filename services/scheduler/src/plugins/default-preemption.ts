@@ -11,7 +11,7 @@ import {
   pickCandidate,
   splitByBudget,
   type Victims,
-  victimOrder,
+  compareByImportance,
 } from './preemption-order.js';
 
 const name = 'DefaultPreemption';
@@ -119,14 +119,14 @@ function findCandidates(
   }
   if (nodeNames.length === 0) return { candidates, refusals };
   const { minCandidateNodesPercentage = 10, minCandidateNodesAbsolute = 100 } = args;
-  const share = Math.floor((nodeNames.length * minCandidateNodesPercentage) / 100);
-  const candidatesToFind = Math.min(nodeNames.length, Math.max(share, minCandidateNodesAbsolute));
+  const countByPercentage = Math.floor((nodeNames.length * minCandidateNodesPercentage) / 100);
+  const candidatesToFind = Math.min(nodeNames.length, Math.max(countByPercentage, minCandidateNodesAbsolute));
   const offset = handle.random.int(nodeNames.length);
   const budgets = compileBudgets(handle.listers.disruptionBudgets.list());
-  let withoutViolations = 0;
+  let nonViolatingCount = 0;
   for (let index = 0; index < nodeNames.length; index += 1) {
     // Continue until there is a candidate that violates no disruption budget.
-    if (candidates.length >= candidatesToFind && withoutViolations > 0) break;
+    if (candidates.length >= candidatesToFind && nonViolatingCount > 0) break;
     const node = failedCycle.snapshot.node(nodeNames[(offset + index) % nodeNames.length] ?? '');
     if (node === undefined) continue;
     const victims = selectVictims(failedCycle, node, budgets);
@@ -135,7 +135,7 @@ function findCandidates(
       continue;
     }
     candidates.push({ node, ...victims });
-    if (victims.violations === 0) withoutViolations += 1;
+    if (victims.violations === 0) nonViolatingCount += 1;
   }
   return { candidates, refusals };
 }
@@ -167,7 +167,7 @@ function selectVictims(
   try {
     const status = failedCycle.filter(node);
     if (status !== undefined) return status;
-    const { violating, nonViolating } = splitByBudget(potentialVictims.sort(victimOrder), budgets);
+    const { violating, nonViolating } = splitByBudget(potentialVictims.sort(compareByImportance), budgets);
     const victims: PodInfo[] = [];
     let violations = 0;
     for (const victim of [...violating, ...nonViolating]) {
@@ -177,7 +177,7 @@ function selectVictims(
       victims.push(victim);
       if (violating.includes(victim)) violations += 1;
     }
-    return { victims: victims.sort(victimOrder), violations };
+    return { victims: victims.sort(compareByImportance), violations };
   } finally {
     // Undo the simulated removals, because the filters' state is shared with the other nodes.
     for (const victim of [...removedPods]) undoRemoval(victim);

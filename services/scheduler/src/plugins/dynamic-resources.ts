@@ -111,11 +111,11 @@ function isAllocated(claim: KubeObject | undefined): boolean {
 function beginAttempt(pod: Pod, listers: Listers, assumedAllocations: AssumedAllocations): Attempt | string {
   const claims = resourceClaimsOf(pod, listers);
   if (typeof claims === 'string') return claims;
-  const unallocated = claims.filter((claim) => !isAllocated(claim));
-  const claimBeingAllocated = unallocated.find((claim) => assumedAllocations.has(claim));
+  const unallocatedClaims = claims.filter((claim) => !isAllocated(claim));
+  const claimBeingAllocated = unallocatedClaims.find((claim) => assumedAllocations.has(claim));
   if (claimBeingAllocated !== undefined)
     return `resource claim ${keyOf(claimBeingAllocated)} is in the process of being allocated`;
-  const requests = resolveDeviceRequests(unallocated, listers.deviceClasses);
+  const requests = resolveDeviceRequests(unallocatedClaims, listers.deviceClasses);
   if (typeof requests === 'string') return requests;
   const findPools = createPoolFinder(listers.resourceSlices.list(), listers.deviceTaintRules.list());
   const usedDeviceIds = assumedAllocations.devicesInUse();
@@ -151,11 +151,11 @@ function deallocateBlockingClaim(
   if (preFilterRejection !== undefined && preFilterRejection.plugin !== name)
     return { nominatedNode, message: 'not found', isFinal: true };
   if (!attempt?.claims.length) return { nominatedNode, message: 'no new claims to deallocate' };
-  const unused = [...attempt.blockingClaims].find(({ status }) =>
+  const unusedClaim = [...attempt.blockingClaims].find(({ status }) =>
     (status?.reservedFor ?? []).every(({ uid }) => uid === pod.uid),
   );
-  if (unused === undefined) return { nominatedNode, message: 'still not schedulable' };
-  handle.actions.deallocateClaim(unused).catch((error: unknown) => {
+  if (unusedClaim === undefined) return { nominatedNode, message: 'still not schedulable' };
+  handle.actions.deallocateClaim(unusedClaim).catch((error: unknown) => {
     if (!(error instanceof ApiError)) throw error;
     handle.retry(pod);
   });

@@ -8,7 +8,7 @@ const thresholdMaxPerImage = 1_000 * mebibyte;
 /**
  * Adds the default tag: `web` means `web:latest`, and `registry:5000/web` means `registry:5000/web:latest`.
  */
-function withTag(image: string): string {
+function withDefaultTag(image: string): string {
   return image.lastIndexOf(':') <= image.lastIndexOf('/') ? `${image}:latest` : image;
 }
 
@@ -28,16 +28,16 @@ export function imageLocality(): Plugin {
         ...volumes.flatMap(({ image }) => image?.reference ?? []),
       ];
       const presentImages = imageNames
-        .map(withTag)
+        .map(withDefaultTag)
         .map((image) => ({ image, spread: snapshot.countNodesWithImage(image) / nodeCount }))
         .filter(({ spread }) => spread > 0);
       if (presentImages.length === 0) return undefined;
       const thresholdMax = thresholdMaxPerImage * imageNames.length;
       return {
         score: (node) => {
-          let sum = 0;
-          for (const { image, spread } of presentImages) sum += Math.trunc((node.imageSizes.get(image) ?? 0) * spread);
-          const clampedBytes = Math.min(thresholdMax, Math.max(thresholdMin, sum));
+          let weightedBytes = 0;
+          for (const { image, spread } of presentImages) weightedBytes += Math.trunc((node.imageSizes.get(image) ?? 0) * spread);
+          const clampedBytes = Math.min(thresholdMax, Math.max(thresholdMin, weightedBytes));
           return Math.trunc((100 * (clampedBytes - thresholdMin)) / (thresholdMax - thresholdMin));
         },
       };

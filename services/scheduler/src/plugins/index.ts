@@ -53,13 +53,13 @@ export const allPlugins: readonly {
   { name: 'NodeVolumeLimits', create: (_pluginArgs, handle) => volumeLimits(handle) },
   {
     name: 'VolumeBinding',
-    create: (pluginArgs, handle) => volumeBinding(args.volumeBindingArgs(pluginArgs), handle),
+    create: (pluginArgs, handle) => volumeBinding(args.parseVolumeBindingArgs(pluginArgs), handle),
   },
   { name: 'VolumeZone', create: (_pluginArgs, handle) => volumeZone(handle) },
   {
     name: 'PodTopologySpread',
     weight: 2,
-    create: (pluginArgs, handle) => topologySpread(args.topologySpreadArgs(pluginArgs), handle),
+    create: (pluginArgs, handle) => topologySpread(args.parseTopologySpreadArgs(pluginArgs), handle),
   },
   {
     name: 'InterPodAffinity',

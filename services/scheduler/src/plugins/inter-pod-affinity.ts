@@ -153,7 +153,7 @@ class AffinityFilter implements NodeFilter {
       matchesAffinity(info) &&
       affinityCounts.every(({ counts, added }) => {
         let pods = counts.totalPods;
-        for (const simulated of added.values()) pods += simulated;
+        for (const adjustment of added.values()) pods += adjustment;
         return pods === 0;
       });
     this.#antiAffinity = requiredAnti.map((term) => {
@@ -167,7 +167,7 @@ class AffinityFilter implements NodeFilter {
       };
     });
     const existingAntiAffinity: TopologyCounts[] = [];
-    for (const { term, domains } of snapshot.terms.byKind.requiredAnti.values()) {
+    for (const { term, domains } of snapshot.affinityTerms.byKind.requiredAnti.values()) {
       if (!termMatches(term, info, labelsOf)) continue;
       const hasTerm = (otherPod: PodInfo) =>
         otherPod.affinities.requiredAnti.some(({ text }) => text === term.text);
@@ -259,7 +259,7 @@ function createAffinityScorer(
   addIncomingTerms(preferred, 1);
   addIncomingTerms(preferredAnti, -1);
   const hasPreferredTerms = preferred.length + preferredAnti.length > 0;
-  const { byKind } = snapshot.terms;
+  const { byKind } = snapshot.affinityTerms;
   const addExistingTerms = (kind: keyof typeof byKind, weightOf: (term: AffinityTerm) => number) => {
     for (const { term, domains } of byKind[kind].values()) {
       const weight = weightOf(term);

@@ -12,7 +12,7 @@ import type { VolumeBindingArgs } from './volume-binding.js';
 /** The value of pluginConfig[].args for a plugin. */
 export type Args = ConfigReader | undefined;
 
-const typeFields = ['apiVersion', 'kind'] as const;
+const typeMetaFields = ['apiVersion', 'kind'] as const;
 const operators = ['In', 'NotIn', 'Exists', 'DoesNotExist', 'Gt', 'Lt'] as const;
 
 function parseResourceWeights(reader: ConfigReader): ResourceWeight[] {
@@ -24,15 +24,15 @@ function parseResourceWeights(reader: ConfigReader): ResourceWeight[] {
 
 export function parseResourcesFitArgs(args: Args): ResourcesFitArgs {
   if (args === undefined) return {};
-  args.allowFields(...typeFields, 'ignoredResources', 'ignoredResourceGroups', 'scoringStrategy');
+  args.allowFields(...typeMetaFields, 'ignoredResources', 'ignoredResourceGroups', 'scoringStrategy');
   return {
     ignoredResources: args.field('ignoredResources').strings(),
     ignoredResourceGroups: args.field('ignoredResourceGroups').strings(),
-    scoringStrategy: args.field('scoringStrategy').optional(scoringStrategy),
+    scoringStrategy: args.field('scoringStrategy').optional(parseScoringStrategy),
   };
 }
 
-function scoringStrategy(reader: ConfigReader): ScoringStrategy {
+function parseScoringStrategy(reader: ConfigReader): ScoringStrategy {
   reader.allowFields('type', 'resources', 'requestedToCapacityRatio');
   const shape = reader.field('requestedToCapacityRatio').field('shape');
   const type = reader.field('type').oneOf(['LeastAllocated', 'MostAllocated', 'RequestedToCapacityRatio']);
@@ -50,21 +50,21 @@ function parseShape(shape: ConfigReader): ScoringStrategy['shape'] {
     utilization: point.field('utilization').int(0, 100),
     score: point.field('score').int(0, 10),
   }));
-  const sorted = points.every((point, index) => point.utilization > (points[index - 1]?.utilization ?? -1));
-  if (!sorted) shape.fail('utilization values must be sorted in increasing order');
+  const isSorted = points.every((point, index) => point.utilization > (points[index - 1]?.utilization ?? -1));
+  if (!isSorted) shape.fail('utilization values must be sorted in increasing order');
   return points.length === 0 ? undefined : points;
 }
 
 export function parseBalancedAllocationArgs(args: Args): { readonly resources?: readonly ResourceWeight[] } {
   const resources = args
-    ?.allowFields(...typeFields, 'resources')
+    ?.allowFields(...typeMetaFields, 'resources')
     .field('resources')
     .optional(parseResourceWeights);
   return resources === undefined ? {} : { resources };
 }
 
 export function parseNodeAffinityArgs(args: Args): { readonly addedAffinity?: NodeAffinity } {
-  const affinityReader = args?.allowFields(...typeFields, 'addedAffinity').field('addedAffinity');
+  const affinityReader = args?.allowFields(...typeMetaFields, 'addedAffinity').field('addedAffinity');
   if (affinityReader === undefined || affinityReader.isAbsent) return {};
   const requiredReader = affinityReader.field('requiredDuringSchedulingIgnoredDuringExecution');
   const preferredReader = affinityReader.field('preferredDuringSchedulingIgnoredDuringExecution');
@@ -98,7 +98,7 @@ function parseNodeSelectorTerm(reader: ConfigReader): NodeSelectorTerm {
 
 export function parseInterPodAffinityArgs(args: Args): InterPodAffinityArgs {
   if (args === undefined) return {};
-  args.allowFields(...typeFields, 'hardPodAffinityWeight', 'ignorePreferredTermsOfExistingPods');
+  args.allowFields(...typeMetaFields, 'hardPodAffinityWeight', 'ignorePreferredTermsOfExistingPods');
   return {
     hardPodAffinityWeight: args.field('hardPodAffinityWeight').optional((field) => field.int(0, 100)),
     ignorePreferredTermsOfExistingPods: args
@@ -107,9 +107,9 @@ export function parseInterPodAffinityArgs(args: Args): InterPodAffinityArgs {
   };
 }
 
-export function topologySpreadArgs(args: Args): TopologySpreadArgs {
+export function parseTopologySpreadArgs(args: Args): TopologySpreadArgs {
   if (args === undefined) return {};
-  args.allowFields(...typeFields, 'defaultConstraints', 'defaultingType');
+  args.allowFields(...typeMetaFields, 'defaultConstraints', 'defaultingType');
   const listReader = args.field('defaultConstraints');
   const constraints = listReader.list().map((entry) => ({
     maxSkew: entry.field('maxSkew').int(1, 2 ** 31 - 1),
@@ -126,7 +126,7 @@ export function topologySpreadArgs(args: Args): TopologySpreadArgs {
 
 export function parsePreemptionArgs(args: Args): PreemptionArgs {
   if (args === undefined) return {};
-  args.allowFields(...typeFields, 'minCandidateNodesPercentage', 'minCandidateNodesAbsolute');
+  args.allowFields(...typeMetaFields, 'minCandidateNodesPercentage', 'minCandidateNodesAbsolute');
   return {
     minCandidateNodesPercentage: args
       .field('minCandidateNodesPercentage')
@@ -137,9 +137,9 @@ export function parsePreemptionArgs(args: Args): PreemptionArgs {
   };
 }
 
-export function volumeBindingArgs(args: Args): VolumeBindingArgs {
+export function parseVolumeBindingArgs(args: Args): VolumeBindingArgs {
   const seconds = args
-    ?.allowFields(...typeFields, 'bindTimeoutSeconds', 'shape')
+    ?.allowFields(...typeMetaFields, 'bindTimeoutSeconds', 'shape')
     .field('bindTimeoutSeconds')
     .optional((field) => field.int(0, 86_400));
   return { bindTimeoutSeconds: seconds, shape: args?.field('shape').optional(parseShape) };

@@ -17,10 +17,10 @@ export interface Candidate extends Victims {
 }
 
 /** Sorts by priority, highest first, then by start time, earliest first. */
-export function victimOrder(a: PodInfo, b: PodInfo): number {
+export function compareByImportance(a: PodInfo, b: PodInfo): number {
   if (a.priority !== b.priority) return b.priority - a.priority;
   // Pods that have not started have an infinite start time, whose difference would be NaN.
-  return a.startedMs === b.startedMs ? 0 : a.startedMs - b.startedMs;
+  return a.startedAtMs === b.startedAtMs ? 0 : a.startedAtMs - b.startedAtMs;
 }
 
 /** A compiled disruption budget. */
@@ -87,7 +87,7 @@ const criteria: readonly ((candidate: Candidate) => number)[] = [
 function earliestStartMs(victims: readonly PodInfo[]): number {
   const highestPriority = victims[0]?.priority;
   return Math.min(
-    ...victims.filter(({ priority }) => priority === highestPriority).map(({ startedMs }) => startedMs),
+    ...victims.filter(({ priority }) => priority === highestPriority).map(({ startedAtMs }) => startedAtMs),
   );
 }
 

@@ -27,8 +27,8 @@ export type Shape = readonly { readonly utilization: number; readonly score: num
  * Caches one status per combination of reasons, because the filter can reject thousands of nodes per pod in a
  * full cluster.
  */
-const statuses = new Map<string, Status>();
-const statusesMax = 1_000;
+const statusCache = new Map<string, Status>();
+const statusCacheMax = 1_000;
 
 /**
  * Caches the common case of a single reason, which needs no combined key. `final` is the unresolvable variant
@@ -42,7 +42,7 @@ function rejectionStatus(reasons: readonly string[], isUnresolvable: boolean): S
   let variants = singleReasonStatuses.get(firstReason);
   if (variants === undefined) {
     variants = { final: cachedStatus(reasons, true), open: cachedStatus(reasons, false) };
-    if (singleReasonStatuses.size >= statusesMax) singleReasonStatuses.clear();
+    if (singleReasonStatuses.size >= statusCacheMax) singleReasonStatuses.clear();
     singleReasonStatuses.set(firstReason, variants);
   }
   return isUnresolvable ? variants.final : variants.open;
@@ -50,11 +50,11 @@ function rejectionStatus(reasons: readonly string[], isUnresolvable: boolean): S
 
 function cachedStatus(reasons: readonly string[], isUnresolvable: boolean): Status {
   const key = `${isUnresolvable}|${reasons.join('|')}`;
-  const cached = statuses.get(key);
+  const cached = statusCache.get(key);
   if (cached !== undefined) return cached;
-  if (statuses.size >= statusesMax) statuses.clear();
+  if (statusCache.size >= statusCacheMax) statusCache.clear();
   const status: Status = { code: isUnresolvable ? 'unresolvable' : 'unschedulable', reasons, plugin: name };
-  statuses.set(key, status);
+  statusCache.set(key, status);
   return status;
 }
 
@@ -107,7 +107,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
   const isIgnored = (resource: string) =>
     ignoredResources.has(resource) || (ignoredGroups.size > 0 && ignoredGroups.has(resource.split('/', 1)[0] ?? ''));
   const strategy = args.scoringStrategy ?? { type: 'LeastAllocated' };
-  const scored = strategy.resources ?? defaultResources;
+  const scoredResources = strategy.resources ?? defaultResources;
   const scoreShares = createScorer(strategy);
   return {
     name,
@@ -116,7 +116,7 @@ export function resourcesFit(args: ResourcesFitArgs = {}): Plugin {
       return { filter: { filter: (node) => checkResources(requests, node, isIgnored) } };
     },
     preScore: (info) => ({
-      score: (node) => scoreShares(resourceShares(info, node, scored, 'withDefaults')),
+      score: (node) => scoreShares(resourceShares(info, node, scoredResources, 'withDefaults')),
     }),
     hints: [
       { on: ['AssignedPod/Delete'] },
@@ -173,15 +173,15 @@ function createScorer({ type, shape }: ScoringStrategy): (shares: Shares) => num
   const prefersLeastAllocated = type === 'LeastAllocated';
   return (shares) => {
     let sum = 0;
-    let weights = 0;
+    let totalWeight = 0;
     for (const { capacity, requested, weight } of shares) {
       if (capacity === 0) continue;
       const used = Math.min(requested, capacity);
       const scoredAmount = prefersLeastAllocated ? capacity - used : used;
       sum += Math.trunc((scoredAmount * 100) / capacity) * weight;
-      weights += weight;
+      totalWeight += weight;
     }
-    return weights === 0 ? 0 : Math.trunc(sum / weights);
+    return totalWeight === 0 ? 0 : Math.trunc(sum / totalWeight);
   };
 }
 
@@ -194,8 +194,8 @@ export function shapeFunction(shape: Shape): (utilization: number) => number {
       if (utilization > point.utilization) continue;
       const previousPoint = points[index - 1];
       if (previousPoint === undefined) return point.score;
-      const slope = (point.score - previousPoint.score) * (utilization - previousPoint.utilization);
-      return previousPoint.score + Math.trunc(slope / (point.utilization - previousPoint.utilization));
+      const scaledRise = (point.score - previousPoint.score) * (utilization - previousPoint.utilization);
+      return previousPoint.score + Math.trunc(scaledRise / (point.utilization - previousPoint.utilization));
     }
     return lastScore;
   };
@@ -205,15 +205,15 @@ function createRatioScorer(shape: Shape): (shares: Shares) => number {
   const scoreAt = shapeFunction(shape);
   return (shares) => {
     let sum = 0;
-    let weights = 0;
+    let totalWeight = 0;
     for (const { capacity, requested, weight } of shares) {
       if (capacity === 0) continue;
       const utilization = requested > capacity ? 100 : Math.trunc((requested * 100) / capacity);
       const score = scoreAt(utilization);
       if (score <= 0) continue;
       sum += score * weight;
-      weights += weight;
+      totalWeight += weight;
     }
-    return weights === 0 ? 0 : Math.round(sum / weights);
+    return totalWeight === 0 ? 0 : Math.round(sum / totalWeight);
   };
 }

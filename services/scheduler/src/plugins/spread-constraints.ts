@@ -7,8 +7,8 @@ import {
   compileSelector,
   type Labels,
   type Selector,
-  selectorOf,
-  selectorWithKeys,
+  compileRequirements,
+  compileSelectorWithKeys,
 } from '../framework/selector.js';
 import { untoleratedTaint } from '../framework/tolerations.js';
 
@@ -45,7 +45,7 @@ export function explicitConstraints(pod: Pod, unsatisfiableAction: string): Spre
       topologyKey: constraint.topologyKey,
       maxSkew: constraint.maxSkew,
       minDomains: constraint.minDomains ?? 1,
-      selector: selectorWithKeys(constraint.labelSelector, pod.metadata.labels, {
+      selector: compileSelectorWithKeys(constraint.labelSelector, pod.metadata.labels, {
         match: constraint.matchLabelKeys,
       }),
       honorAffinity: constraint.nodeAffinityPolicy !== 'Ignore',
@@ -101,7 +101,7 @@ function defaultSelector({ metadata }: Pod, listers: Listers): Selector | undefi
     values: [value],
   }));
   if (ownerWorkload?.spec?.selector === undefined)
-    return requirements.length === 0 ? undefined : selectorOf(requirements);
+    return requirements.length === 0 ? undefined : compileRequirements(requirements);
   if (requirements.length === 0) return compileSelector(ownerWorkload.spec.selector);
   const mergedSelector = { ...ownerWorkload.spec.selector, matchLabels: { ...ownerWorkload.spec.selector.matchLabels, ...labels } };
   return compileSelector(mergedSelector);

@@ -6,20 +6,20 @@ import { untoleratedTaint } from '../framework/tolerations.js';
 
 const name = 'TaintToleration';
 /** A thousand nodes may have the same taint, so statuses are cached. The cache is cleared when it is full. */
-const statusesMax = 1_000;
-const statuses = new Map<string, Status>();
+const statusCacheMax = 1_000;
+const statusCache = new Map<string, Status>();
 /**
  * Like Kubernetes, the message does not name the taint: a pod's owner may have no permission to read Nodes.
  */
-const tainted = unresolvable(name, 'node(s) had untolerated taint(s)');
+const taintedStatus = unresolvable(name, 'node(s) had untolerated taint(s)');
 
 function statusForTaint({ key, value, effect }: Taint): Status {
   const detail = `${key}${value ? `=${value}` : ''}:${effect}`;
-  const cached = statuses.get(detail);
+  const cached = statusCache.get(detail);
   if (cached !== undefined) return cached;
-  if (statuses.size >= statusesMax) statuses.clear();
-  const status = { detail, ...tainted };
-  statuses.set(detail, status);
+  if (statusCache.size >= statusCacheMax) statusCache.clear();
+  const status = { detail, ...taintedStatus };
+  statusCache.set(detail, status);
   return status;
 }
 

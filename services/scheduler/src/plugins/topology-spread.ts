@@ -19,7 +19,7 @@ import {
 } from './spread-constraints.js';
 
 const name = 'PodTopologySpread';
-const tooSkewed = unschedulable(name, "node(s) didn't match pod topology spread constraints");
+const skewExceededStatus = unschedulable(name, "node(s) didn't match pod topology spread constraints");
 const missingLabelStatus = unresolvable(
   name,
   "node(s) didn't match pod topology spread constraints (missing required label)",
@@ -53,7 +53,7 @@ export function topologySpread(args: TopologySpreadArgs, { listers }: Pick<Handl
       // With the system's default constraints, a node need not have every topology key, so that pods are
       // spread over hosts in a cluster without zones.
       const requiresAllKeys = !usesSystemDefaults || (info.pod.spec?.topologySpreadConstraints ?? []).length > 0;
-      return spreadScorer(info, constraints, { nodes, snapshot, requiresAllKeys });
+      return createSpreadScorer(info, constraints, { nodes, snapshot, requiresAllKeys });
     },
     hints: [
       {
@@ -92,7 +92,7 @@ interface HardConstraint {
   readonly constraint: SpreadConstraint;
   readonly counts: DomainCounts;
   /** 1 if the pod matches its own selector. */
-  readonly self: number;
+  readonly selfMatch: number;
   /**
    * Changes to the pod count of each domain, from pods that preemption or nomination tentatively adds or
    * removes.
@@ -111,19 +111,19 @@ class SpreadFilter implements NodeFilter {
     this.#hardConstraints = constraints.map((constraint) => ({
       constraint,
       counts: snapshot.countByDomain(spreadQuery(constraint, info, constraints)),
-      self: constraint.selector.matches(info.labels) ? 1 : 0,
+      selfMatch: constraint.selector.matches(info.labels) ? 1 : 0,
       adjustments: new Map(),
     }));
   }
 
   filter({ labels }: NodeInfo): Status | undefined {
-    for (const { constraint, counts, self, adjustments } of this.#hardConstraints) {
+    for (const { constraint, counts, selfMatch, adjustments } of this.#hardConstraints) {
       const domain = getField(labels, constraint.topologyKey);
       if (domain === undefined) return missingLabelStatus;
       const pods = counts.podsIn(domain) + (adjustments.size === 0 ? 0 : (adjustments.get(domain) ?? 0));
       const hasMinDomains = counts.domainCount >= constraint.minDomains;
       const minPods = hasMinDomains ? (adjustments.size === 0 ? counts.minPods() : counts.minPods(domain, pods)) : 0;
-      if (pods + self - minPods > constraint.maxSkew) return tooSkewed;
+      if (pods + selfMatch - minPods > constraint.maxSkew) return skewExceededStatus;
     }
     return undefined;
   }
@@ -156,7 +156,7 @@ class SpreadFilter implements NodeFilter {
  * so that topologies with few large domains keep their influence compared with topologies with many small
  * ones. Adding `maxSkew - 1` makes differences matter less when a larger skew is allowed (KEP-895).
  */
-function spreadScorer(
+function createSpreadScorer(
   info: PodInfo,
   constraints: readonly SpreadConstraint[],
   options: { readonly nodes: readonly NodeInfo[]; readonly snapshot: Snapshot; readonly requiresAllKeys: boolean },
@@ -164,11 +164,11 @@ function spreadScorer(
   const { nodes, snapshot, requiresAllKeys } = options;
   const requiredConstraints = requiresAllKeys ? constraints : [];
   const eligibleNodes = requiresAllKeys ? nodes.filter(({ labels }) => hasAllTopologyKeys(labels, constraints)) : nodes;
-  const soft = constraints.map((constraint) => {
+  const softConstraints = constraints.map((constraint) => {
     const isHostnameKey = constraint.topologyKey === hostnameLabel;
-    const size = isHostnameKey ? eligibleNodes.length : countDomains(eligibleNodes, constraint.topologyKey);
+    const domainCount = isHostnameKey ? eligibleNodes.length : countDomains(eligibleNodes, constraint.topologyKey);
     const counts = snapshot.countByDomain(spreadQuery(constraint, info, requiredConstraints));
-    return { constraint, counts, weight: Math.log(size + 2) };
+    return { constraint, counts, weight: Math.log(domainCount + 2) };
   });
   const isIgnored = (node: NodeInfo) =>
     eligibleNodes.length < nodes.length && !hasAllTopologyKeys(node.labels, constraints);
@@ -176,7 +176,7 @@ function spreadScorer(
     score: (node) => {
       if (isIgnored(node)) return 0;
       let sum = 0;
-      for (const { constraint, counts, weight } of soft) {
+      for (const { constraint, counts, weight } of softConstraints) {
         const domain = getField(node.labels, constraint.topologyKey);
         if (domain === undefined) continue;
         sum += counts.podsIn(domain) * weight + (constraint.maxSkew - 1);

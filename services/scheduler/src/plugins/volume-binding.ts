@@ -29,7 +29,7 @@ const name = 'VolumeBinding';
 const affinityConflict = unresolvable(name, "node(s) didn't match PersistentVolume's node affinity");
 const noVolume = unresolvable(name, "node(s) didn't find available persistent volumes to bind");
 const notEnoughStorage = unresolvable(name, 'node(s) did not have enough free storage');
-const volumeGone = unresolvable(
+const volumeMissing = unresolvable(
   name,
   'node(s) unavailable due to one or more pvc(s) bound to non-existent pv(s)',
 );
@@ -78,8 +78,8 @@ export function volumeBinding(args: VolumeBindingArgs, handle: Handle): Plugin {
       if (info.claimKeys.length === 0) return undefined;
       const claims = claimsOf(info.pod, handle.listers);
       if (typeof claims === 'string') return { refused: unresolvable(name, claims) };
-      const unbound = claims.filter((claim) => !isBound(claim));
-      if (unbound.some((claim) => !waitsForFirstConsumer(claim, handle.listers)))
+      const unboundClaims = claims.filter((claim) => !isBound(claim));
+      if (unboundClaims.some((claim) => !waitsForFirstConsumer(claim, handle.listers)))
         return { refused: unboundImmediateClaims };
       const filter: NodeFilter = {
         filter: ({ node }) => {
@@ -148,9 +148,9 @@ class VolumeBinder {
     const plan = this.plan(claims, node);
     if ('code' in plan) return [];
     const usageByClass = new Map<string, { readonly requestedBytes: number; readonly capacityBytes: number }>();
-    const uses =
+    const claimVolumes =
       plan.staticBindings.length > 0 ? plan.staticBindings : plan.claimsToProvision.map((claim) => ({ claim, volume: undefined }));
-    for (const { claim, volume } of uses) {
+    for (const { claim, volume } of claimVolumes) {
       const { requestedBytes = 0, capacityBytes = 0 } = usageByClass.get(storageClassOf(claim)) ?? {};
       usageByClass.set(storageClassOf(claim), {
         requestedBytes: requestedBytes + quantityValue(claim.spec?.resources?.requests?.storage),
@@ -167,7 +167,7 @@ class VolumeBinder {
   #checkBoundClaims(claims: readonly PersistentVolumeClaim[], node: Node): Status | undefined {
     for (const claim of claims) {
       const volume = this.#handle.listers.volumes.get(claim.spec?.volumeName ?? '');
-      if (volume === undefined) return volumeGone;
+      if (volume === undefined) return volumeMissing;
       if (!volumeFitsNode(volume, node)) return affinityConflict;
     }
     return undefined;
@@ -177,17 +177,17 @@ class VolumeBinder {
     const { listers } = this.#handle;
     const staticBindings: { claim: PersistentVolumeClaim; volume: PersistentVolume }[] = [];
     const claimsToProvision: PersistentVolumeClaim[] = [];
-    const unassigned: PersistentVolumeClaim[] = [];
+    const claimsWithoutNode: PersistentVolumeClaim[] = [];
     for (const claim of claims) {
       const selectedNode =
         this.#nodeByClaim.get(claimKey(claim)) ?? claim.metadata.annotations?.[selectedNodeAnnotation];
-      if (selectedNode === undefined) unassigned.push(claim);
+      if (selectedNode === undefined) claimsWithoutNode.push(claim);
       else if (selectedNode !== node.metadata.name) return noVolume;
       else claimsToProvision.push(claim);
     }
     // Start with the smallest claims, so that they get the smallest volumes.
     const sizeOf = (claim: PersistentVolumeClaim) => quantityValue(claim.spec?.resources?.requests?.storage);
-    for (const claim of unassigned.sort((a, b) => sizeOf(a) - sizeOf(b))) {
+    for (const claim of claimsWithoutNode.sort((a, b) => sizeOf(a) - sizeOf(b))) {
       const isReserved = (volume: string) => {
         const reservedFor = this.#claimByVolume.get(volume);
         return (

@@ -91,7 +91,7 @@ export function findVolume(
   const requestedBytes = quantityValue(claim.spec?.resources?.requests?.storage);
   const accessModes = claim.spec?.accessModes ?? [];
   const selector = claim.spec?.selector === undefined ? undefined : compileSelector(claim.spec.selector);
-  let smallest: PersistentVolume | undefined;
+  let smallestVolume: PersistentVolume | undefined;
   let smallestSize = Number.POSITIVE_INFINITY;
   for (const volume of listers.volumes.list()) {
     const { spec, metadata, status } = volume;
@@ -115,10 +115,10 @@ export function findVolume(
     if (status?.phase !== 'Available' || size >= smallestSize || !volumeFitsNode(volume, node)) continue;
     if (selector !== undefined && !selector.matches(metadata.labels)) continue;
     if (!accessModes.every((mode) => spec?.accessModes?.includes(mode) === true)) continue;
-    smallest = volume;
+    smallestVolume = volume;
     smallestSize = size;
   }
-  return smallest;
+  return smallestVolume;
 }
 
 /** Returns whether a volume for the claim can be provisioned for this node. */

@@ -46,9 +46,9 @@ export function volumeLimits({ listers }: Pick<Handle, 'listers'>): Plugin {
             const missingDriver = requiredDrivers.find(({ driver }) => !limitByDriver.has(driver));
             if (missingDriver !== undefined) return missingDriver.status;
             if (podVolumes.every(({ driver }) => limitByDriver.get(driver) === undefined)) return undefined;
-            const used = [...(node.podCountByClaim ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);
+            const claimsInUse = [...(node.podCountByClaim ?? [])].filter(([, pods]) => pods > 0).map(([key]) => key);
             const volumeIdsByDriver = new Map<string, Set<string>>();
-            for (const { driver, id } of [...volumesOf(used), ...volumesAttachedTo(node.name)])
+            for (const { driver, id } of [...volumesOf(claimsInUse), ...volumesAttachedTo(node.name)])
               volumeIdsByDriver.set(driver, (volumeIdsByDriver.get(driver) ?? new Set()).add(id));
             for (const { driver, id } of podVolumes) {
               const volumeIds = volumeIdsByDriver.get(driver) ?? new Set();

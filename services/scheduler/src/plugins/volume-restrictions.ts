@@ -53,25 +53,25 @@ export function volumeRestrictions({ listers }: Pick<Handle, 'listers'>): Plugin
         info.claimKeys.filter((key) => listers.claims.get(key)?.spec?.accessModes?.includes('ReadWriteOncePod')),
       );
       if (exclusivePvcs.size === 0 && disks.length === 0) return undefined;
-      let userCount = 0;
+      let conflictingUses = 0;
       for (const node of exclusivePvcs.size === 0 ? [] : snapshot.nodes)
-        for (const claim of exclusivePvcs) userCount += node.podCountByClaim?.get(claim) ?? 0;
+        for (const claim of exclusivePvcs) conflictingUses += node.podCountByClaim?.get(claim) ?? 0;
       const exclusiveUsesOf = (other: PodInfo) => other.claimKeys.filter((claim) => exclusivePvcs.has(claim)).length;
       return {
         filter: {
           filter: (node) => {
             const hasDiskConflict = (other: PodInfo) =>
-              disksOf(other).some((theirs) =>
-                disks.some((podDisk) => podDisk.id === theirs.id && !(podDisk.readOnly && theirs.readOnly)),
+              disksOf(other).some((otherDisk) =>
+                disks.some((podDisk) => podDisk.id === otherDisk.id && !(podDisk.readOnly && otherDisk.readOnly)),
               );
             if (disks.length > 0 && node.pods.some(hasDiskConflict)) return diskConflict;
-            return userCount > 0 ? pvcConflict : undefined;
+            return conflictingUses > 0 ? pvcConflict : undefined;
           },
           addPod: (added) => {
-            userCount += exclusiveUsesOf(added);
+            conflictingUses += exclusiveUsesOf(added);
           },
           removePod: (removed) => {
-            userCount -= exclusiveUsesOf(removed);
+            conflictingUses -= exclusiveUsesOf(removed);
           },
         },
       };

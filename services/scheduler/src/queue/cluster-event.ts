@@ -41,17 +41,17 @@ export type ClusterEvent =
   | { readonly kind: NodeEventKind; readonly node: { readonly before?: Node; readonly after?: Node } }
   | { readonly kind: OtherEventKind; readonly object: KubeObject; readonly before?: KubeObject | undefined };
 
-const same = (a: unknown, b: unknown): boolean => a === b || JSON.stringify(a) === JSON.stringify(b);
+const isEqual = (a: unknown, b: unknown): boolean => a === b || JSON.stringify(a) === JSON.stringify(b);
 
 /** Returns the events for a changed node that may affect waiting pods. */
 export function nodeEvents(before: Node, after: Node): ClusterEvent[] {
   const kinds: NodeEventKind[] = [];
-  if (!same(before.status?.allocatable, after.status?.allocatable)) kinds.push('Node/UpdateAllocatable');
-  if (!same(before.metadata.labels, after.metadata.labels)) kinds.push('Node/UpdateLabel');
-  if (!same(before.status?.declaredFeatures, after.status?.declaredFeatures))
+  if (!isEqual(before.status?.allocatable, after.status?.allocatable)) kinds.push('Node/UpdateAllocatable');
+  if (!isEqual(before.metadata.labels, after.metadata.labels)) kinds.push('Node/UpdateLabel');
+  if (!isEqual(before.status?.declaredFeatures, after.status?.declaredFeatures))
     kinds.push('Node/UpdateDeclaredFeatures');
   if (
-    !same(before.spec?.taints, after.spec?.taints) ||
+    !isEqual(before.spec?.taints, after.spec?.taints) ||
     before.spec?.unschedulable !== after.spec?.unschedulable
   )
     kinds.push('Node/UpdateTaint');
@@ -82,17 +82,17 @@ const resourcesOf = ({ spec, status }: Pod) => [
 
 export function assignedPodEvents(before: Pod, after: Pod): ClusterEvent[] {
   const kinds: PodEventKind[] = [];
-  if (!same(before.metadata.labels, after.metadata.labels)) kinds.push('AssignedPod/UpdateLabel');
-  if (!same(resourcesOf(before), resourcesOf(after))) kinds.push('AssignedPod/ScaleDown');
+  if (!isEqual(before.metadata.labels, after.metadata.labels)) kinds.push('AssignedPod/UpdateLabel');
+  if (!isEqual(resourcesOf(before), resourcesOf(after))) kinds.push('AssignedPod/ScaleDown');
   return kinds.map((kind) => ({ kind, pod: { before, after } }));
 }
 
 export function targetPodEvents(before: Pod, after: Pod): ClusterEvent[] {
   const kinds: PodEventKind[] = [];
-  if (!same(before.metadata.labels, after.metadata.labels)) kinds.push('TargetPod/UpdateLabel');
-  if (!same(before.spec?.tolerations, after.spec?.tolerations)) kinds.push('TargetPod/UpdateToleration');
-  if (!same(resourcesOf(before)[0], resourcesOf(after)[0])) kinds.push('TargetPod/ScaleDown');
-  if (!same(before.status?.resourceClaimStatuses, after.status?.resourceClaimStatuses))
+  if (!isEqual(before.metadata.labels, after.metadata.labels)) kinds.push('TargetPod/UpdateLabel');
+  if (!isEqual(before.spec?.tolerations, after.spec?.tolerations)) kinds.push('TargetPod/UpdateToleration');
+  if (!isEqual(resourcesOf(before)[0], resourcesOf(after)[0])) kinds.push('TargetPod/ScaleDown');
+  if (!isEqual(before.status?.resourceClaimStatuses, after.status?.resourceClaimStatuses))
     kinds.push('TargetPod/UpdateClaims');
   if ((before.spec?.schedulingGates ?? []).length > 0 && (after.spec?.schedulingGates ?? []).length === 0)
     kinds.push('TargetPod/GatesEliminated');

@@ -10,13 +10,13 @@ import type { ClusterEvent, EventKind } from './cluster-event.js';
 export class HintTable {
   readonly #hintsByPlugin = new Map<string, Map<EventKind, QueueingHint[]>>();
   /** Plugins that declare no hints. Every event requeues the pods that these plugins rejected. */
-  readonly #withoutHints = new Set<string>();
+  readonly #pluginsWithoutHints = new Set<string>();
 
   constructor({ plugins }: Profile) {
     const uniquePlugins = new Set<Plugin>(Object.values(plugins).flat());
     for (const { name, hints } of uniquePlugins) {
       if (hints === undefined) {
-        this.#withoutHints.add(name);
+        this.#pluginsWithoutHints.add(name);
         continue;
       }
       const hintsByKind = new Map<EventKind, QueueingHint[]>();
@@ -31,11 +31,11 @@ export class HintTable {
    * evaluated for a pod.
    */
   handlesKind(plugin: string, kind: EventKind): boolean {
-    return this.#withoutHints.has(plugin) || this.#hintsByPlugin.get(plugin)?.has(kind) === true;
+    return this.#pluginsWithoutHints.has(plugin) || this.#hintsByPlugin.get(plugin)?.has(kind) === true;
   }
 
   shouldRequeue(plugin: string, info: PodInfo, event: ClusterEvent): boolean {
-    if (this.#withoutHints.has(plugin)) return true;
+    if (this.#pluginsWithoutHints.has(plugin)) return true;
     const hints = this.#hintsByPlugin.get(plugin)?.get(event.kind) ?? [];
     return hints.some((hint) => hint.shouldRequeue?.(info, event) ?? true);
   }

@@ -15,7 +15,7 @@ interface Entry<T> {
 export class KeyedHeap<T> {
   readonly #entries = new Map<string, Entry<T>>();
   readonly #heap: Heap<Entry<T>>;
-  #sequence = 0;
+  #lastSequence = 0;
 
   constructor(compare: (a: T, b: T) => number) {
     this.#heap = new Heap({
@@ -48,13 +48,13 @@ export class KeyedHeap<T> {
       this.#heap.replaceAt(existingEntry.index, existingEntry);
       return;
     }
-    this.#sequence += 1;
-    const entry = { key, sequence: this.#sequence, item, index: 0 };
+    this.#lastSequence += 1;
+    const entry = { key, sequence: this.#lastSequence, item, index: 0 };
     this.#entries.set(key, entry);
     this.#heap.push(entry);
   }
 
-  take(): T | undefined {
+  pop(): T | undefined {
     const first = this.#heap.peek();
     return first === undefined ? undefined : this.remove(first.key);
   }

@@ -7,7 +7,7 @@ import type { HintTable } from './hint-table.js';
 import { KeyedHeap } from './keyed-heap.js';
 
 /** Pods that no event has requeued are tried again after this time, in case an event was missed. */
-const unschedulableMs = 5 * 60_000;
+const unschedulableTimeoutMs = 5 * 60_000;
 const flushIntervalMs = 30_000;
 /**
  * The maximum number of cluster events buffered for in-flight pods. If a pod's events were dropped, the pod
@@ -33,7 +33,7 @@ export interface QueueOptions {
 
 interface WaitingPod extends QueuedPod {
   /** Monotonic time of the last attempt, from which the backoff counts. */
-  readonly triedMs: number;
+  readonly lastAttemptAtMs: number;
   /** The plugins that rejected the pod. */
   readonly rejectingPlugins: ReadonlySet<string>;
   /** Whether a preEnqueue plugin rejected the pod. */
@@ -72,12 +72,12 @@ export class SchedulingQueue {
   readonly #backoffQueue = new KeyedHeap<WaitingPod>((a, b) => this.#backoffEndMs(a) - this.#backoffEndMs(b));
   /** The pods of `#backoffQueue` that may be tried early. */
   readonly #earlyRetryQueue: KeyedHeap<WaitingPod>;
-  readonly #unschedulable = new Map<string, WaitingPod>();
+  readonly #unschedulablePods = new Map<string, WaitingPod>();
   readonly #podKeysByPlugin = new Map<string, Set<string>>();
   readonly #inFlightPods = new Map<string, InFlightPod>();
   #bufferedEvents: ClusterEvent[] = [];
   #firstEventIndex = 0;
-  #wake: (() => void) | undefined;
+  #wakeConsumer: (() => void) | undefined;
   #flushTimer: Timer | undefined;
   #backoffTimer: Timer | undefined;
   #closed = false;
@@ -96,11 +96,11 @@ export class SchedulingQueue {
   }
 
   get sizes(): QueueSizes {
-    const gatedCount = [...this.#unschedulable.values()].filter(({ isGated }) => isGated).length;
+    const gatedCount = [...this.#unschedulablePods.values()].filter(({ isGated }) => isGated).length;
     return {
       active: this.#activeQueue.size,
       backoff: this.#backoffQueue.size,
-      unschedulable: this.#unschedulable.size - gatedCount,
+      unschedulable: this.#unschedulablePods.size - gatedCount,
       gated: gatedCount,
     };
   }
@@ -111,13 +111,13 @@ export class SchedulingQueue {
       this.#inFlightPods.has(key) ||
       this.#activeQueue.get(key) !== undefined ||
       this.#backoffQueue.get(key) !== undefined ||
-      this.#unschedulable.has(key)
+      this.#unschedulablePods.has(key)
     );
   }
 
   add(info: PodInfo): void {
     const addedAtMs = this.#nowMs;
-    this.#enqueue({ info, addedAtMs, triedMs: addedAtMs, attempts: 0, rejectingPlugins: new Set() });
+    this.#enqueue({ info, addedAtMs, lastAttemptAtMs: addedAtMs, attempts: 0, rejectingPlugins: new Set() });
   }
 
   /** Updates a waiting pod. `events` are the changes that may matter to the plugins that rejected it. */
@@ -130,10 +130,10 @@ export class SchedulingQueue {
     const inFlight = this.#inFlightPods.get(key);
     // The current attempt uses the old version of the pod, so if it fails the pod is tried again.
     if (inFlight !== undefined && events.length > 0) this.#inFlightPods.set(key, { ...inFlight, firstEventIndex: -1 });
-    const waitingPod = this.#unschedulable.get(key);
+    const waitingPod = this.#unschedulablePods.get(key);
     if (waitingPod === undefined) return;
     const updatedPod = { ...waitingPod, info };
-    this.#unschedulable.set(key, updatedPod);
+    this.#unschedulablePods.set(key, updatedPod);
     if (events.some((event) => this.#shouldRequeue(updatedPod, event))) this.#requeue(updatedPod);
   }
 
@@ -150,7 +150,7 @@ export class SchedulingQueue {
     const keysToRequeue = new Set<string>();
     for (const [plugin, rejectedKeys] of this.#podKeysByPlugin) {
       for (const key of rejectedKeys) {
-        const waitingPod = this.#unschedulable.get(key);
+        const waitingPod = this.#unschedulablePods.get(key);
         if (waitingPod === undefined || keysToRequeue.has(key)) continue;
         const hints = this.#options.profileOf(waitingPod.info)?.hints;
         if (hints?.handlesKind(plugin, event.kind) !== true) continue;
@@ -158,14 +158,14 @@ export class SchedulingQueue {
       }
     }
     for (const key of keysToRequeue) {
-      const waitingPod = this.#unschedulable.get(key);
+      const waitingPod = this.#unschedulablePods.get(key);
       if (waitingPod !== undefined) this.#requeue(waitingPod);
     }
   }
 
   /** Requeues the pod immediately, without backoff, because the event that it waits for will not happen. */
   activate(key: string): void {
-    const waitingPod = this.#unschedulable.get(key) ?? this.#backoffQueue.get(key);
+    const waitingPod = this.#unschedulablePods.get(key) ?? this.#backoffQueue.get(key);
     if (waitingPod === undefined) return;
     this.#removeUnschedulable(key);
     this.#endBackoff(key);
@@ -174,18 +174,18 @@ export class SchedulingQueue {
 
   /** Requeues an unschedulable pod after its full backoff, without waiting for a cluster event. */
   retry(key: string): void {
-    const waitingPod = this.#unschedulable.get(key);
+    const waitingPod = this.#unschedulablePods.get(key);
     if (waitingPod !== undefined) this.#requeue({ ...waitingPod, rejectingPlugins: new Set() });
   }
 
   /** Returns the next pod, or undefined if there is none at the moment. */
   tryTake(): QueuedPod | undefined {
     while (this.#activeQueue.size === 0) {
-      const earlyPod = this.#earlyRetryQueue.take();
+      const earlyPod = this.#earlyRetryQueue.pop();
       if (earlyPod === undefined) break;
       this.activate(earlyPod.info.key);
     }
-    const nextPod = this.#closed ? undefined : this.#activeQueue.take();
+    const nextPod = this.#closed ? undefined : this.#activeQueue.pop();
     if (nextPod === undefined) return undefined;
     const queuedPod = { info: nextPod.info, addedAtMs: nextPod.addedAtMs, attempts: nextPod.attempts + 1 };
     this.#inFlightPods.set(nextPod.info.key, { queuedPod, firstEventIndex: this.#firstEventIndex + this.#bufferedEvents.length });
@@ -198,9 +198,9 @@ export class SchedulingQueue {
       const nextPod = this.tryTake();
       if (nextPod !== undefined || this.#closed) return nextPod;
       await new Promise<void>((resolve) => {
-        this.#wake = resolve;
+        this.#wakeConsumer = resolve;
       });
-      this.#wake = undefined;
+      this.#wakeConsumer = undefined;
     }
   }
 
@@ -215,11 +215,11 @@ export class SchedulingQueue {
    * the plugins that rejected the pod. Events that arrived during the attempt count too. If `rejectingPlugins` is
    * empty, an error occurred, and the pod is tried again after its backoff.
    */
-  unschedulable(queued: QueuedPod, info: PodInfo, rejectingPlugins: ReadonlySet<string>): void {
+  markUnschedulable(queued: QueuedPod, info: PodInfo, rejectingPlugins: ReadonlySet<string>): void {
     const inFlight = this.#inFlightPods.get(info.key);
     // The pod was removed during the attempt. A newer pod with the same name may be in flight.
     if (inFlight === undefined || inFlight.queuedPod.info.uid !== info.uid) return;
-    const waitingPod: WaitingPod = { ...queued, info, triedMs: this.#nowMs, rejectingPlugins };
+    const waitingPod: WaitingPod = { ...queued, info, lastAttemptAtMs: this.#nowMs, rejectingPlugins };
     const hasMissedEvents = inFlight.firstEventIndex < this.#firstEventIndex;
     const eventsDuringAttempt = this.#bufferedEvents.slice(Math.max(0, inFlight.firstEventIndex - this.#firstEventIndex));
     this.done(info);
@@ -232,17 +232,17 @@ export class SchedulingQueue {
     this.#closed = true;
     this.#flushTimer?.cancel();
     this.#backoffTimer?.cancel();
-    this.#wake?.();
+    this.#wakeConsumer?.();
   }
 
   get #nowMs(): number {
     return this.#options.world.clock.monotonicMs();
   }
 
-  #backoffEndMs({ triedMs, attempts }: WaitingPod): number {
+  #backoffEndMs({ lastAttemptAtMs, attempts }: WaitingPod): number {
     const { backoffInitialMs, backoffMaxMs } = this.#options;
-    if (attempts === 0) return triedMs;
-    return triedMs + Math.min(backoffMaxMs, backoffInitialMs * 2 ** (attempts - 1));
+    if (attempts === 0) return lastAttemptAtMs;
+    return lastAttemptAtMs + Math.min(backoffMaxMs, backoffInitialMs * 2 ** (attempts - 1));
   }
 
   #shouldRequeue({ info, rejectingPlugins }: WaitingPod, event: ClusterEvent): boolean {
@@ -266,7 +266,7 @@ export class SchedulingQueue {
     if (this.#backoffQueue.peek() === waitingPod) this.#setBackoffTimer();
     if (waitingPod.rejectingPlugins.size === 0) return;
     this.#earlyRetryQueue.put(waitingPod.info.key, waitingPod);
-    this.#wake?.();
+    this.#wakeConsumer?.();
   }
 
   #endBackoff(key: string): void {
@@ -284,12 +284,12 @@ export class SchedulingQueue {
       return;
     }
     this.#activeQueue.put(info.key, waitingPod);
-    this.#wake?.();
+    this.#wakeConsumer?.();
   }
 
   #addUnschedulable(waitingPod: WaitingPod): void {
     const { key } = waitingPod.info;
-    this.#unschedulable.set(key, waitingPod);
+    this.#unschedulablePods.set(key, waitingPod);
     for (const plugin of waitingPod.rejectingPlugins) {
       const keys = this.#podKeysByPlugin.get(plugin) ?? new Set();
       this.#podKeysByPlugin.set(plugin, keys.add(key));
@@ -297,9 +297,9 @@ export class SchedulingQueue {
   }
 
   #removeUnschedulable(key: string): void {
-    const waitingPod = this.#unschedulable.get(key);
+    const waitingPod = this.#unschedulablePods.get(key);
     if (waitingPod === undefined) return;
-    this.#unschedulable.delete(key);
+    this.#unschedulablePods.delete(key);
     for (const plugin of waitingPod.rejectingPlugins) {
       const keys = this.#podKeysByPlugin.get(plugin);
       keys?.delete(key);
@@ -325,8 +325,8 @@ export class SchedulingQueue {
   }
 
   #flushUnschedulable(): void {
-    for (const waitingPod of [...this.#unschedulable.values()]) {
-      if (this.#nowMs - waitingPod.triedMs >= unschedulableMs) this.#requeue(waitingPod);
+    for (const waitingPod of [...this.#unschedulablePods.values()]) {
+      if (this.#nowMs - waitingPod.lastAttemptAtMs >= unschedulableTimeoutMs) this.#requeue(waitingPod);
     }
   }
 

@@ -8,7 +8,7 @@ const decisionsMax = 1_000;
 /**
  * With up to this many nodes, the scores of all are stored. With more nodes, only the best ones are stored.
  */
-const scoredMax = 100;
+const scoredNodesMax = 100;
 const scoredSampleSize = 10;
 /**
  * Limit of node names per reason. If more nodes were rejected, only a few names and
@@ -80,7 +80,7 @@ export function describeDecision(metadata: DecisionMetadata, decision: Decision)
         looked: decision.feasibleNodes.length + decision.refused.length,
         feasible: decision.feasibleNodes.length,
         refused: groupRejections(decision.refused),
-        scores: bestScores(decision.feasibleNodes, decision.scored),
+        scores: bestScores(decision.feasibleNodes, decision.nodeScores),
       };
     case 'unfit': {
       const { rejectedNodes: nodeRefusals, preFilterRejection } = decision.diagnosis;
@@ -153,10 +153,10 @@ function groupRejections(refused: readonly RejectedNode[]): RejectionGroup[] {
 }
 
 /** Returns the nodes with the best scores, highest first. */
-function bestScores(nodes: readonly NodeInfo[], scored: NodeScores | undefined): NodeScore[] {
-  if (scored === undefined) return [];
-  const { totals, plugins } = scored;
-  const limit = nodes.length <= scoredMax ? scoredMax : scoredSampleSize;
+function bestScores(nodes: readonly NodeInfo[], nodeScores: NodeScores | undefined): NodeScore[] {
+  if (nodeScores === undefined) return [];
+  const { totals, plugins } = nodeScores;
+  const limit = nodes.length <= scoredNodesMax ? scoredNodesMax : scoredSampleSize;
   const bestIndexes: number[] = [];
   for (let index = 0; index < nodes.length; index += 1) {
     const total = totals[index] ?? 0;

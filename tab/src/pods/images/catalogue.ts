@@ -171,7 +171,7 @@ export function imageNames(): string[] {
  * Matches one dash-separated part of a tag that exists. Tutorials deliberately break rollouts with tags such
  * as `1.161`, `1.91` and `lates`, so those must not exist.
  */
-const tagPart =
+const tagPartPattern =
   /^(v?\d{1,2}(\.\d{1,2}){0,2}|latest|stable|mainline|slim|perl|musl|glibc|alpine[\d.]*|uclibc|bullseye|focal|bookworm|trixie|jammy|noble)$/;
 
 /** Images of kubelab are on every node, with every tag. Others are pulled. */
@@ -187,7 +187,7 @@ export function findImage(reference: string): SimulatedImage | undefined {
   const tag = /:([^:/]+)$/.exec(reference.split('@')[0] ?? '')?.[1] ?? 'latest';
   if (definition === undefined || (name === 'nginx' && /^1\.9\d/.test(tag))) return undefined;
   const { programs, memoryMi = 1, version, tags, ...image } = definition;
-  if (!isPreloaded(reference) && !(tags?.test(tag) ?? tag.split('-').every((part) => tagPart.test(part))))
+  if (!isPreloaded(reference) && !(tags?.test(tag) ?? tag.split('-').every((part) => tagPartPattern.test(part))))
     return undefined;
   return {
     entrypoint: [],

@@ -51,14 +51,14 @@ export const redisServer: Program = (task, args) => {
   const port = args.includes('--port') ? Number(args[args.indexOf('--port') + 1]) : redisPort;
   const values = new Map<string, string>();
   const configText = `maxmemory 0\nmaxmemory-policy noeviction\n${task.system.files.read(resolvePath(task, args[0] ?? '')) ?? ''}`;
-  const setting = (name = '') =>
+  const getSetting = (name = '') =>
     configText
       .split('\n')
       .findLast((line) => line.startsWith(`${name} `))
       ?.replace(' ', '\n') ?? '';
   listen(task, port, {
     redis: (command) =>
-      /^config get /i.test(command.join(' ')) ? setting(command[2]) : runRedisCommand(values, command),
+      /^config get /i.test(command.join(' ')) ? getSetting(command[2]) : runRedisCommand(values, command),
   });
   printLines(task, [
     `Redis (simulated, without persistence) on port ${port}`,
@@ -131,12 +131,12 @@ export const postgres: Program = async (task) => {
     );
     return 1;
   }
-  const terminated = waitForSigterm(task);
+  const termination = waitForSigterm(task);
   task.stderr('LOG:  starting PostgreSQL (simulated, without SQL)\n');
   await sleep(task, postgresStartMs);
   listen(task, postgresPort, {});
   task.stderr('LOG:  database system is ready to accept connections\n');
-  return terminated;
+  return termination;
 };
 
 export const pgIsReady: Program = async (task, args) => {

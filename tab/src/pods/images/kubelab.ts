@@ -5,7 +5,7 @@ import { fetchUrl, parseUrl } from '../programs/http-clients.js';
 import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { requireContainer, resolvePath, sleep } from '../system/task.js';
-import { listen, mebibyte, readRequestedFile, waitForSigterm, withoutQuery } from './serve.js';
+import { listen, mebibyte, readRequestedFile, waitForSigterm, pathWithoutQuery } from './serve.js';
 
 /** The servers still respond for this time after SIGTERM. */
 const drainMs = 1_000;
@@ -34,13 +34,13 @@ export function createNodeProgram(scripts: Readonly<Record<string, Program>>): P
 
 export const echoServer: Program = (task) => {
   const { env } = task;
-  const self = { pod: env.get('POD_NAME'), node: env.get('NODE_NAME'), address: env.get('POD_IP'), pid: 1 };
+  const podInfo = { pod: env.get('POD_NAME'), node: env.get('NODE_NAME'), address: env.get('POD_IP'), pid: 1 };
   listen(task, portOf(task), {
     http: ({ method, path, headers }) => {
       if (path === '/healthz') return textResponse(200, 'ok');
       task.stdout(`${method} ${path}\n`);
       return {
-        ...textResponse(200, JSON.stringify({ ...self, method, path, headers })),
+        ...textResponse(200, JSON.stringify({ ...podInfo, method, path, headers })),
         headers: { 'content-type': 'application/json' },
       };
     },
@@ -63,17 +63,17 @@ export const webServer: Program = (task, [root = task.env.get('WEB_ROOT') ?? '.'
   listen(task, portOf(task), {
     http: (request) => {
       const body = readRequestedFile(task, root, request);
-      const type = contentTypes.get(withoutQuery(request).replace(/\/$/, '.html').split('.').at(-1) ?? '');
+      const contentType = contentTypes.get(pathWithoutQuery(request).replace(/\/$/, '.html').split('.').at(-1) ?? '');
       return body === undefined
         ? textResponse(404, 'not found')
-        : { status: 200, body, headers: { 'content-type': type ?? 'application/octet-stream' } };
+        : { status: 200, body, headers: { 'content-type': contentType ?? 'application/octet-stream' } };
     },
   });
   return waitForSigterm(task);
 };
 
 export const appServer: Program = (task) => {
-  const problem = startProblem(task);
+  const problem = findStartupProblem(task);
   if (problem !== undefined) {
     task.stderr(`fatal: ${problem}\n`);
     return 1;
@@ -81,22 +81,22 @@ export const appServer: Program = (task) => {
   const envNumber = (name: string) => Math.max(0, Number(task.env.get(name)) || 0);
   task.stdout('starting\n');
   requireContainer(task).allocate(envNumber('MEMORY_MB') * mebibyte);
-  const terminated = waitForSigterm(task, drainMs);
-  const served = sleep(task, envNumber('STARTUP_SECONDS') * 1000).then(() => {
+  const termination = waitForSigterm(task, drainMs);
+  const serverExit = sleep(task, envNumber('STARTUP_SECONDS') * 1000).then(() => {
     listen(task, portOf(task), { http: (request) => handleAppRequest(task, request) });
     task.stdout(`listening on port ${portOf(task)}\n`);
-    return terminated;
+    return termination;
   });
-  return Promise.race([terminated, served]);
+  return Promise.race([termination, serverExit]);
 };
 
-function startProblem(task: Task): string | undefined {
+function findStartupProblem(task: Task): string | undefined {
   const { env, system } = task;
-  const unset = env
+  const missingVariable = env
     .get('REQUIRED_ENV')
     ?.split(',')
     .find((name) => name !== '' && !env.get(name));
-  if (unset !== undefined) return `the variable ${unset} is not set`;
+  if (missingVariable !== undefined) return `the variable ${missingVariable} is not set`;
   const requiredPath = env.get('REQUIRED_FILE');
   if (requiredPath && !system.files.exists(resolvePath(task, requiredPath))) return `the file ${requiredPath} does not exist`;
   const url = env.get('UPSTREAM');
@@ -104,7 +104,7 @@ function startProblem(task: Task): string | undefined {
 }
 
 async function handleAppRequest(task: Task, request: HttpRequest): Promise<HttpResponse> {
-  const path = withoutQuery(request);
+  const path = pathWithoutQuery(request);
   if (path === '/healthz') return textResponse(200, 'ok');
   if (path !== '/' && path !== '/ready') return textResponse(404, 'not found');
   const successResponse = textResponse(200, path === '/' ? (task.env.get('MESSAGE') ?? 'hello') : 'ok');

@@ -51,12 +51,12 @@ http {
 export function readConfig(task: Task, path: string, loadedPaths: string[]): Directive[] {
   const configError = (text: string) => new ProgramError(`[emerg] ${text} in ${path}`);
   if (loadedPaths.push(path) > filesMax) throw configError(`more than ${filesMax} files are included`);
-  const top: Directive[] = [];
-  const openBlocks = [top];
+  const topLevelBlock: Directive[] = [];
+  const openBlocks = [topLevelBlock];
   const pendingWords: string[] = [];
   const endDirective = (delimiter: string) => {
     const [name, ...args] = pendingWords.splice(0);
-    if (delimiter === '}' && name === undefined && openBlocks.pop() !== top) return;
+    if (delimiter === '}' && name === undefined && openBlocks.pop() !== topLevelBlock) return;
     if (delimiter === '}' || name === undefined || openBlocks.length > depthMax)
       throw configError(`unexpected "${delimiter}"`);
     const directive: Directive = { name, args, block: [] };
@@ -75,7 +75,7 @@ export function readConfig(task: Task, path: string, loadedPaths: string[]): Dir
       pendingWords.push(token.replace(/^(["'])(.*)\1$/s, '$2').replaceAll('\\"', '"'));
   if (pendingWords.length > 0 || openBlocks.length > 1)
     throw configError('unexpected end of file, expecting ";" or "}"');
-  return top;
+  return topLevelBlock;
 }
 
 /**

@@ -7,7 +7,7 @@ import { Options } from '../system/options.js';
 import { compileRe2 } from '../system/regex.js';
 import { requireContainer, printLines, readFile } from '../system/task.js';
 import { type Directive, mainConfigPath, directivesNamed, readConfig } from './nginx-config.js';
-import { listen, readRequestedFile, waitForSigterm, withoutQuery } from './serve.js';
+import { listen, readRequestedFile, waitForSigterm, pathWithoutQuery } from './serve.js';
 import { errorPage, logRequest } from './web-servers.js';
 
 const upstreamTimeoutMs = 5_000;
@@ -84,7 +84,7 @@ async function respond(
   request: HttpRequest,
 ): Promise<HttpResponse> {
   const [host = ''] = (request.headers.host ?? '').split(':');
-  const uri = withoutQuery(request);
+  const uri = pathWithoutQuery(request);
   const servers = directivesNamed(http, 'server').filter((entry) => portsOf(entry).includes(port));
   const findServer = (directive: string, word: string) =>
     servers.find(({ block }) => directivesNamed(block, directive).some(({ args }) => args.includes(word)));
@@ -105,14 +105,14 @@ async function respond(
       .replace(/\\([nrt\\])/g, (_all, code: string) => controlCharacters.get(code) ?? code)
       .replace(/\$\{?(\w+)\}?/g, (reference, key: string) => variables.get(key) ?? reference);
   // The innermost directive comes first.
-  const scope = [...(location?.block ?? []), ...block, ...http].map((entry) => ({
+  const directives = [...(location?.block ?? []), ...block, ...http].map((entry) => ({
     ...entry,
     args: entry.args.map(expandVariables),
   }));
-  const response = await buildResponse(task, scope, request, uri.slice(location?.args.at(-1)?.length));
-  const extraHeaders = Object.fromEntries(directivesNamed(scope, 'add_header').map(({ args }) => args));
+  const response = await buildResponse(task, directives, request, uri.slice(location?.args.at(-1)?.length));
+  const extraHeaders = Object.fromEntries(directivesNamed(directives, 'add_header').map(({ args }) => args));
   const headers = { 'Content-Type': 'text/html', ...response.headers, Server: name, ...extraHeaders };
-  return logRequest({ ...task, stdout: createAccessLogWriter(task, directivesNamed(scope, 'access_log')[0]?.args[0]) }, request, {
+  return logRequest({ ...task, stdout: createAccessLogWriter(task, directivesNamed(directives, 'access_log')[0]?.args[0]) }, request, {
     ...response,
     headers,
   });
@@ -134,17 +134,17 @@ function createAccessLogWriter({ system: { files }, stdout }: Task, path = '/var
 /** `pathSuffix` is the path after the location's prefix. */
 async function buildResponse(
   task: Task,
-  scope: readonly Directive[],
+  directives: readonly Directive[],
   request: HttpRequest,
   pathSuffix: string,
 ): Promise<HttpResponse> {
-  const setting = (name: string) => directivesNamed(scope, name)[0]?.args ?? [];
-  const [code, text = ''] = setting('return');
+  const argsOf = (name: string) => directivesNamed(directives, name)[0]?.args ?? [];
+  const [code, text = ''] = argsOf('return');
   if (code?.startsWith('30')) return { ...errorPage(Number(code)), headers: { Location: text } };
   if (code !== undefined) return { status: Number(code), body: text };
-  const [, host, prefix] = /^\w+:\/\/([^/]+)(.+)?/.exec(setting('proxy_pass').join()) ?? [];
+  const [, host, prefix] = /^\w+:\/\/([^/]+)(.+)?/.exec(argsOf('proxy_pass').join()) ?? [];
   if (host !== undefined) {
-    const upstream = directivesNamed(scope, 'upstream').find(({ args }) => args[0] === host);
+    const upstream = directivesNamed(directives, 'upstream').find(({ args }) => args[0] === host);
     const url = `${directivesNamed(upstream?.block ?? [], 'server')[0]?.args[0] ?? host}${prefix ? prefix + pathSuffix : request.path}`;
     const { method, body, headers } = request;
     const response = await fetchUrl(task, {
@@ -158,10 +158,10 @@ async function buildResponse(
       ? errorPage(response.failure === 'timeout' ? 504 : 502)
       : response;
   }
-  const [[alias], [root = '/usr/share/nginx/html']] = [setting('alias'), setting('root')];
-  const body = [alias ? `/${pathSuffix}` : withoutQuery(request), ...setting('try_files')]
-    .flatMap((path) => [...setting('index').map((index) => `${path}/${index}`), path])
+  const [[alias], [root = '/usr/share/nginx/html']] = [argsOf('alias'), argsOf('root')];
+  const body = [alias ? `/${pathSuffix}` : pathWithoutQuery(request), ...argsOf('try_files')]
+    .flatMap((path) => [...argsOf('index').map((index) => `${path}/${index}`), path])
     .map((path) => readRequestedFile(task, alias ?? root, { ...request, path }))
     .find((file) => file !== undefined);
-  return body === undefined ? errorPage(withoutQuery(request) === '/' ? 403 : 404) : { status: 200, body };
+  return body === undefined ? errorPage(pathWithoutQuery(request) === '/' ? 403 : 404) : { status: 200, body };
 }

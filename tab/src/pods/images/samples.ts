@@ -5,7 +5,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { requireContainer, printLines } from '../system/task.js';
-import { listen, waitForSigterm, withoutQuery } from './serve.js';
+import { listen, waitForSigterm, pathWithoutQuery } from './serve.js';
 import { logRequest } from './web-servers.js';
 
 const healthyMs = 10_000;
@@ -49,7 +49,7 @@ export const createEchoServer = (port: number): Program =>
 
 /** Imitates registry.k8s.io/hpa-example, which uses CPU time for each request. */
 export const busyServer = createHttpServer(80, (task) => {
-  requireContainer(task).work(calculationCpuMs);
+  requireContainer(task).addCpuTime(calculationCpuMs);
   return 'OK!';
 });
 
@@ -71,7 +71,7 @@ const renderNetexecPage: RenderPage = (task, request) =>
     ['/hostname', hostnameOf(task)],
     ['/clientip', request.client],
     ['/echo', new URLSearchParams(request.path.split('?')[1]).get('msg')],
-  ]).get(withoutQuery(request)) ?? `NOW: ${new Date(task.system.world.clock.nowMs()).toISOString()}`;
+  ]).get(pathWithoutQuery(request)) ?? `NOW: ${new Date(task.system.world.clock.nowMs()).toISOString()}`;
 
 export const agnhost: Program = (task, [mode = 'pause', ...args]) => {
   const options = new Options(args, 'port|http-port=');

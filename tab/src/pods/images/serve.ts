@@ -33,10 +33,10 @@ export function waitForSigterm(task: Task, drainMs = 0): Promise<number> {
   );
 }
 
-export const withoutQuery = ({ path }: HttpRequest): string => path.split('?')[0] ?? '';
+export const pathWithoutQuery = ({ path }: HttpRequest): string => path.split('?')[0] ?? '';
 
 /** Returns the file that a request names below `root`, or undefined. */
 export function readRequestedFile(task: Task, root: string, request: HttpRequest): string | undefined {
-  const path = withoutQuery(request).replace(/\/$/, '/index.html');
+  const path = pathWithoutQuery(request).replace(/\/$/, '/index.html');
   return task.system.files.read(resolvePath(task, `${root}/${diskPath(path)}`));
 }

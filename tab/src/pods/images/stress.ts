@@ -20,7 +20,7 @@ export const stress: Program = async (task, args) => {
   try {
     for (let second = 0; second < seconds; second += 1) {
       await sleep(task, secondMs);
-      container.work(workerCount('c') * secondMs);
+      container.addCpuTime(workerCount('c') * secondMs);
     }
   } finally {
     container.allocate(-bytes);

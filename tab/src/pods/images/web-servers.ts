@@ -8,7 +8,7 @@ import type { Program, Task } from '../system/contract.js';
 import { ProgramError } from '../system/errors.js';
 import { Options } from '../system/options.js';
 import { waitForever } from '../system/task.js';
-import { listen, readRequestedFile, waitForSigterm, withoutQuery } from './serve.js';
+import { listen, readRequestedFile, waitForSigterm, pathWithoutQuery } from './serve.js';
 
 export const apacheRoot = '/usr/local/apache2/htdocs';
 
@@ -38,7 +38,7 @@ function serveFolder(
   listen(task, port, {
     http: (request) => {
       const content = readRequestedFile(task, root, request);
-      const missingStatus = withoutQuery(request) === '/' ? 403 : 404;
+      const missingStatus = pathWithoutQuery(request) === '/' ? 403 : 404;
       const response = content === undefined ? errorPage(missingStatus) : { status: 200, body: content };
       return logRequest(task, request, { ...response, headers: { Server: name, 'Content-Type': 'text/html' } });
     },

@@ -16,7 +16,7 @@ import type { PodNetwork } from './network.js';
 const dnsPort = 53;
 const rcodeMask = 0xf;
 const definitiveRcodes = { noError: 0, noName: 3 };
-const validName = /^(?=.{1,253}$)([\w-]{1,63}\.)*[\w-]{1,63}$/;
+const validNamePattern = /^(?=.{1,253}$)([\w-]{1,63}\.)*[\w-]{1,63}$/;
 
 export interface ClientOptions extends Source {
   readonly world: World;
@@ -73,12 +73,12 @@ export class NetworkClient {
 
   /** Queries the name with each domain of the search list, in the order that `ndots` gives. */
   async lookup(name: string, type: RecordType, servers = this.nameservers): Promise<LookupResult> {
-    const searched = (this.#options.dns?.searches ?? []).map((domain) => `${name}.${domain}`);
+    const qualifiedNames = (this.#options.dns?.searches ?? []).map((domain) => `${name}.${domain}`);
     const orderedNames =
-      name.split('.').length > this.#resolverOption('ndots', 1) ? [name, ...searched] : [...searched, name];
+      name.split('.').length > this.#resolverOption('ndots', 1) ? [name, ...qualifiedNames] : [...qualifiedNames, name];
     const candidates = name.endsWith('.') ? [name.slice(0, -1)] : orderedNames;
     let outcome: 'NXDOMAIN' | 'SERVFAIL' = 'NXDOMAIN';
-    for (const candidate of candidates.filter((text) => validName.test(text))) {
+    for (const candidate of candidates.filter((text) => validNamePattern.test(text))) {
       const query = encode({
         type: 'query',
         flags: RECURSION_DESIRED,
@@ -150,13 +150,13 @@ export class NetworkClient {
 }
 
 /** Formats a failure as Node.js does. */
-export function nodeErrorText({ failure, target: { host, port } }: ConnectError, timeout: string): string {
+export function nodeErrorText({ failure, target: { host, port } }: ConnectError, timeoutText: string): string {
   return {
     refused: `connect ECONNREFUSED ${host}:${port}`,
     unreachable: `connect EHOSTUNREACH ${host}:${port}`,
     reset: 'read ECONNRESET',
     noName: `getaddrinfo ENOTFOUND ${host}`,
     noDns: `getaddrinfo EAI_AGAIN ${host}`,
-    timeout,
+    timeout: timeoutText,
   }[failure];
 }

@@ -38,7 +38,7 @@ export class PodNetwork {
     this.#dropFilters.push(shouldDrop);
   }
 
-  setPlane(nodeIp: string, plane: SimulatedDataPlane): void {
+  setDataPlane(nodeIp: string, plane: SimulatedDataPlane): void {
     this.#dataPlanes.set(nodeIp, plane);
   }
 

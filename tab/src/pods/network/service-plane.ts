@@ -8,7 +8,7 @@ import {
 } from '@kubelab/kube-proxy';
 import { ConnectionCounter } from '@kubelab/telemetry/connections';
 import { ConnectError, neverRespond, keyOf, type Server, type Target } from './contract.js';
-import { tracedServer } from './traced-server.js';
+import { createTracedServer } from './traced-server.js';
 
 /** The host of the listeners for NodePorts. */
 const wildcardAddress = '0.0.0.0';
@@ -108,25 +108,25 @@ export class SimulatedDataPlane implements ServicePlane {
       const endpoint = { ...target, host: backend.host, port: backend.port };
       const getConnection = () => connectionOf(client, rule, endpoint);
       if (!permits(getConnection, trace)) {
-        trace?.tried(backend, 'denied');
+        trace?.recordAttempt(backend, 'denied');
         trace?.giveUp();
         counter?.add(rule.service, 'denied', openedAtMs);
         if (target.protocol === 'UDP') return neverRespond();
         throw new ConnectError('reset', target);
       }
       await awaitLinkDelay(openLink(getConnection), target, () => {
-        trace?.tried(backend, 'partitioned');
+        trace?.recordAttempt(backend, 'partitioned');
         trace?.giveUp();
       });
       const server = serverAt(endpoint);
-      trace?.tried(backend, server === undefined ? 'refused' : 'connected');
+      trace?.recordAttempt(backend, server === undefined ? 'refused' : 'connected');
       if (server !== undefined) {
         counter?.add(rule.service, 'succeeded', openedAtMs);
         balancer.markConnected(rule, client, backend, nowMs);
         spans.traceConnection(rule.service)?.(backend.name);
         if (trace === undefined) return server;
         trace.recordDial(`${this.#nodeIp}:${clientPort}`);
-        return tracedServer(server, trace, world.timers);
+        return createTracedServer(server, trace, world.timers);
       }
       balancer.markFailed(backend, nowMs);
       refusedBackends.push(backend);
@@ -168,13 +168,13 @@ async function awaitLinkDelay(
   if (link === undefined) return;
   if (target.protocol !== 'UDP' && (link.shouldReset('toBackend') || link.shouldReset('toClient')))
     throw new ConnectError('reset', target);
-  const startedMs = link.monotonicMs();
-  const queueDelays = (['toBackend', 'toClient'] as const).map((way) => ({
-    way,
-    holdMs: link.scheduleChunk(way, messageBytes),
+  const startedAtMs = link.monotonicMs();
+  const queueDelays = (['toBackend', 'toClient'] as const).map((direction) => ({
+    direction,
+    holdMs: link.scheduleChunk(direction, messageBytes),
   }));
   for (;;) {
-    const dueAtMs = queueDelays.reduce((sum, { way, holdMs }) => sum + holdMs() + link.delayMs(way), startedMs);
+    const dueAtMs = queueDelays.reduce((sum, { direction, holdMs }) => sum + holdMs() + link.delayMs(direction), startedAtMs);
     const remainingMs = dueAtMs - link.monotonicMs();
     if (remainingMs <= 0) return;
     if (!Number.isFinite(remainingMs)) {

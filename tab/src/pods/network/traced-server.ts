@@ -6,7 +6,7 @@ import type { Server } from './contract.js';
  * Wraps a simulated server, so that kube-proxy's connection trace records the request and response sizes and
  * ends after the response.
  */
-export function tracedServer(server: Server, trace: HopTrace, timers: Timers): Server {
+export function createTracedServer(server: Server, trace: HopTrace, timers: Timers): Server {
   const { http, dns, redis } = server;
   // Simulated clients do not close connections. A client that sends a request does so immediately, so the
   // trace ends if no request arrives in this tick.
@@ -28,29 +28,29 @@ export function tracedServer(server: Server, trace: HopTrace, timers: Timers): S
       throw error;
     }
   };
-  const traced = { ...server };
+  const wrapper = { ...server };
   if (http !== undefined)
-    traced.http = (request) =>
+    wrapper.http = (request) =>
       traceExchange(
         httpHeadBytes(`${request.method} ${request.path}`, request.headers),
         () => http(request),
         ({ status, headers, body }) => httpHeadBytes(String(status), headers) + Buffer.byteLength(body),
       );
   if (dns !== undefined)
-    traced.dns = (query) =>
+    wrapper.dns = (query) =>
       traceExchange(
         query.length,
         () => dns(query, trace.upstream),
         (response) => response?.length ?? 0,
       );
   if (redis !== undefined)
-    traced.redis = (command) => {
+    wrapper.redis = (command) => {
       const response = redis(command);
       trace.countBytes('sent', command.join(' ').length);
       trace.countBytes('received', response.length);
       return response;
     };
-  return traced;
+  return wrapper;
 }
 
 function httpHeadBytes(firstLine: string, headers: Readonly<Record<string, string>> = {}): number {

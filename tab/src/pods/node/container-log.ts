@@ -12,31 +12,31 @@ export class ContainerLog implements SimulatedLog {
   dropped = 0;
   readonly lines: SimulatedLogLine[] = [];
   readonly #clock: Clock;
-  readonly #unfinished: Record<Stream, string> = { stdout: '', stderr: '' };
+  readonly #partialLines: Record<Stream, string> = { stdout: '', stderr: '' };
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  write(stream: Stream, written: string): void {
-    const lineTexts = (this.#unfinished[stream] + written)
+  write(stream: Stream, chunk: string): void {
+    const lineTexts = (this.#partialLines[stream] + chunk)
       .split('\n')
       .map((text) =>
         text.length <= lineLengthMax ? text : `${text.slice(0, lineLengthMax).replace(/\p{Cs}$/u, '')} [cut]`,
       );
-    this.#unfinished[stream] = lineTexts.pop() ?? '';
+    this.#partialLines[stream] = lineTexts.pop() ?? '';
     for (const text of lineTexts) this.lines.push({ timeMs: this.#clock.nowMs(), stream, text });
     this.dropped += this.lines.splice(0, this.lines.length - linesMax).length;
   }
 
   /** The output after the last line break, such as a prompt. */
-  get unfinished(): string {
-    return this.#unfinished.stdout;
+  get partialLine(): string {
+    return this.#partialLines.stdout;
   }
 
   /** Flushes the last lines, which have no line break yet. */
   close(): void {
     for (const stream of ['stdout', 'stderr'] as const)
-      if (this.#unfinished[stream] !== '') this.write(stream, '\n');
+      if (this.#partialLines[stream] !== '') this.write(stream, '\n');
   }
 }

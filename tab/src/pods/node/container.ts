@@ -114,10 +114,10 @@ export class Container implements ContainerControl {
   /** Sends SIGTERM, and SIGKILL after the grace period. */
   async stop(graceMs: number): Promise<void> {
     if (!this.isRunning) return;
-    const timer = this.#dependencies.node.world.timers.setTimeout(() => this.exit(killedExitCode), graceMs);
+    const killTimer = this.#dependencies.node.world.timers.setTimeout(() => this.exit(killedExitCode), graceMs);
     this.freezer.whenRunning(() => this.terminate());
     await this.exited;
-    timer.cancel();
+    killTimer.cancel();
   }
 
   exit(
@@ -158,7 +158,7 @@ export class Container implements ContainerControl {
     if (this.#memoryBytes > limitBytes) this.exit(killedExitCode, { reason: 'OOMKilled' });
   }
 
-  work(cpuMs: number): void {
+  addCpuTime(cpuMs: number): void {
     this.#cpuMeter.add(cpuMs);
   }
 
@@ -196,7 +196,7 @@ export class Container implements ContainerControl {
       await this.freezer.world.timers.sleep(0);
       if (server.http === undefined || !this.isRunning || this.#openRequests >= openRequestsMax)
         throw new ConnectError('reset', address);
-      if (request.client !== node.ip) this.work(requestCpuMs);
+      if (request.client !== node.ip) this.addCpuTime(requestCpuMs);
       this.#openRequests += 1;
       try {
         return await server.http(request);
@@ -233,7 +233,7 @@ export class Container implements ContainerControl {
       result.output = (result.output + text).slice(0, messageLengthMax);
     };
     const abortController = new AbortController();
-    const timer = this.#dependencies.node.world.timers.setTimeout(() => {
+    const killTimer = this.#dependencies.node.world.timers.setTimeout(() => {
       result.timedOut = true;
       abortController.abort();
     }, timeoutMs);
@@ -242,7 +242,7 @@ export class Container implements ContainerControl {
       { stdin: Pipe.of(''), stdout: collectOutput, stderr: collectOutput },
       abortController,
     );
-    timer.cancel();
+    killTimer.cancel();
     return { exitCode, ...result };
   }
 
@@ -255,7 +255,7 @@ export class Container implements ContainerControl {
       // Replays recent output, because a simulated program prints before `kubectl run -i` has attached.
       for (const { stream, text } of this.log.lines.slice(-replayedLinesMax))
         output[stream].write(`${text}\n`);
-      output.stdout.write(this.log.unfinished);
+      output.stdout.write(this.log.partialLine);
       this.#attachedOutputs.add(output);
       await Promise.race([this.exited, waitForAbort(abortController.signal)]);
       this.#attachedOutputs.delete(output);

@@ -8,24 +8,24 @@ const windowMs = 10_000;
  */
 export class CpuMeter {
   readonly #clock: Clock;
-  readonly #usedMs = new Map<number, number>();
+  readonly #cpuMsByWindow = new Map<number, number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
   add(cpuMs: number): void {
-    const currentWindow = this.#window();
-    this.#usedMs.set(currentWindow, (this.#usedMs.get(currentWindow) ?? 0) + cpuMs);
-    for (const window of this.#usedMs.keys()) if (window < currentWindow - 1) this.#usedMs.delete(window);
+    const currentWindow = this.#currentWindowIndex();
+    this.#cpuMsByWindow.set(currentWindow, (this.#cpuMsByWindow.get(currentWindow) ?? 0) + cpuMs);
+    for (const window of this.#cpuMsByWindow.keys()) if (window < currentWindow - 1) this.#cpuMsByWindow.delete(window);
   }
 
   /** The usage in the last complete window. */
   get cores(): number {
-    return (this.#usedMs.get(this.#window() - 1) ?? 0) / windowMs;
+    return (this.#cpuMsByWindow.get(this.#currentWindowIndex() - 1) ?? 0) / windowMs;
   }
 
-  #window(): number {
+  #currentWindowIndex(): number {
     return Math.floor(this.#clock.monotonicMs() / windowMs);
   }
 }

@@ -12,7 +12,7 @@ import { diskPath, removeTree, type TextDisk } from '../system/files.js';
 import { type Container, killedExitCode } from './container.js';
 
 /** The exit code of a container that was running when its machine lost power. */
-const unknownCode = 255;
+const powerLossExitCode = 255;
 
 export const nodeIpOf = (index: number): string => `192.168.49.${10 + index}`;
 
@@ -75,14 +75,14 @@ export class Machine {
   powerOff(): void {
     this.onExit = undefined;
     for (const container of this.containers.values())
-      container.exit(unknownCode, { reason: 'Unknown', interrupted: true });
+      container.exit(powerLossExitCode, { reason: 'Unknown', interrupted: true });
     for (const [id, sandbox] of this.sandboxes)
       this.sandboxes.set(id, { ...sandbox, attempt: (sandbox.attempt ?? 0) + 1 });
   }
 
   #allocateAddress(): string {
-    const used = new Set([...this.sandboxes.values()].map(({ ip }) => ip));
-    const index = nextFreeAddressIndex(this.podCidr, used, this.#lastAddressIndex);
+    const usedIps = new Set([...this.sandboxes.values()].map(({ ip }) => ip));
+    const index = nextFreeAddressIndex(this.podCidr, usedIps, this.#lastAddressIndex);
     const address = index === undefined ? undefined : addressAt(this.podCidr, index);
     if (index === undefined || address === undefined)
       throw new RuntimeError(`no IP addresses available in range set: ${this.podCidr}`);

@@ -1,7 +1,7 @@
 // Basic commands of the simulated shell, such as sh, env, date, seq and sleep.
 
 import { calculate } from '../sh/arithmetic.js';
-import { testHolds } from '../sh/conditions.js';
+import { evaluateTest } from '../sh/conditions.js';
 import { runInteractiveShell } from '../sh/interactive.js';
 import { Interpreter } from '../sh/interpreter.js';
 import { assignVariable, type ShellOption, takeOptions } from '../sh/state.js';
@@ -23,15 +23,15 @@ import { Tty } from '../system/tty.js';
 import { recordData, reverseLookupName } from './network-tools.js';
 import { echo, printf } from './printf.js';
 
-const sequenceMax = 10_000;
-const unitSeconds = new Map([
+const sequenceLengthMax = 10_000;
+const secondsPerUnit = new Map([
   ['m', 60],
   ['h', 3_600],
   ['d', 86_400],
 ]);
 
 function parseDurationMs(text = ''): number {
-  return parseNumber(text.replace(/[smhd]$/, '')) * (unitSeconds.get(text.slice(-1)) ?? 1) * 1000;
+  return parseNumber(text.replace(/[smhd]$/, '')) * (secondsPerUnit.get(text.slice(-1)) ?? 1) * 1000;
 }
 
 const sh: Program = async (task, args) => {
@@ -56,7 +56,7 @@ const sh: Program = async (task, args) => {
   return shell.runScript(task, script);
 };
 
-const test: Program = (task, args) => (testHolds(task, args) ? 0 : 1);
+const test: Program = (task, args) => (evaluateTest(task, args) ? 0 : 1);
 
 const bracketTest: Program = (task, args) => {
   if (args.at(-1) !== ']') throw new ProgramError('missing ]', 2);
@@ -123,7 +123,7 @@ const seq: Program = (task, args) => {
   const first = args.length > 1 ? parseNumber(args[0]) : 1;
   const step = args.length > 2 ? parseNumber(args[1]) : 1;
   const length = Math.floor((parseNumber(args.at(-1)) - first) / step) + 1;
-  if (length > sequenceMax) throw new ProgramError(`a sequence may have at most ${sequenceMax} numbers`);
+  if (length > sequenceLengthMax) throw new ProgramError(`a sequence may have at most ${sequenceLengthMax} numbers`);
   return printLines(
     task,
     Array.from({ length }, (_, at) => String(first + at * step)),

@@ -20,7 +20,7 @@ const cat: Program = async (task, args) => {
  * Lists a path recursively. Each result starts with `name` as the user typed it. Throws ProgramError if the
  * path does not exist.
  */
-function treeOf(task: Task, name: string): string[] {
+function listTree(task: Task, name: string): string[] {
   return task.system.files
     .walk(requirePath(task, name))
     .map((subpath) => (subpath === '' ? name : name.replace(/\/$/, '') + subpath));
@@ -41,7 +41,7 @@ const ls: Program = (task, args) => {
   };
   const names = (options.positionals.length === 0 ? ['.'] : options.positionals).flatMap((name) =>
     options.has('R')
-      ? treeOf(task, name).filter((subpath) => subpath === name || files.list(resolvePath(task, subpath)))
+      ? listTree(task, name).filter((subpath) => subpath === name || files.list(resolvePath(task, subpath)))
       : name,
   );
   for (const [at, name] of names.entries()) {
@@ -66,9 +66,9 @@ const find: Program = (task, args) => {
   const depthOf = (name: string) => name.split('/').filter(Boolean).length;
   const typeOf = (name: string) => (task.system.files.read(resolvePath(task, name)) === undefined ? 'd' : 'f');
   const matchingPaths = (options.positionals.length === 0 ? ['.'] : options.positionals)
-    .flatMap((top) =>
-      treeOf(task, top).filter(
-        (name) => depthOf(name) - depthOf(top) <= options.number('maxdepth', name.length),
+    .flatMap((rootPath) =>
+      listTree(task, rootPath).filter(
+        (name) => depthOf(name) - depthOf(rootPath) <= options.number('maxdepth', name.length),
       ),
     )
     .filter((name) => options.all('type').every((type) => type === typeOf(name)))
@@ -88,10 +88,10 @@ const ignoreModeChange: Program = (task, args) => {
 const du: Program = (task, args) => {
   const options = new Options(args, 's h k');
   const readText = (name: string) => task.system.files.read(resolvePath(task, name));
-  const sizeOf = (top: string) => treeOf(task, top).reduce((sum, name) => sum + (readText(name)?.length ?? 0), 0);
-  const names = (options.positionals.length === 0 ? ['.'] : options.positionals).flatMap((top) =>
-    treeOf(task, top)
-      .filter((name) => name === top || (!options.has('s') && readText(name) === undefined))
+  const sizeOf = (rootPath: string) => listTree(task, rootPath).reduce((sum, name) => sum + (readText(name)?.length ?? 0), 0);
+  const names = (options.positionals.length === 0 ? ['.'] : options.positionals).flatMap((rootPath) =>
+    listTree(task, rootPath)
+      .filter((name) => name === rootPath || (!options.has('s') && readText(name) === undefined))
       .reverse(),
   );
   return printLines(
@@ -132,12 +132,12 @@ function copyOrMove(
   if (sources.length === 0) throw new ProgramError('specify a source and a destination');
   for (const source of sources) {
     const path = files.list(target) === undefined ? target : resolvePath(task, `${target}/${baseName(source)}`);
-    const top = resolvePath(task, source);
-    if (path.startsWith(`${top.replace(/\/$/, '')}/`))
+    const rootPath = resolvePath(task, source);
+    if (path.startsWith(`${rootPath.replace(/\/$/, '')}/`))
       throw new ProgramError(`cannot copy '${source}' into itself`);
     const isRecursive = removesSource || options.has('r');
-    for (const subpath of files.walk(top))
-      if (isRecursive && files.list(top + subpath)) files.makeFolder(path + subpath);
+    for (const subpath of files.walk(rootPath))
+      if (isRecursive && files.list(rootPath + subpath)) files.makeFolder(path + subpath);
       else files.write(path + subpath, readFile(task, source + subpath));
     if (removesSource && path !== resolvePath(task, source)) files.remove(resolvePath(task, source));
   }

@@ -5,7 +5,7 @@ import { md5 } from '@noble/hashes/legacy.js';
 import { sha256 } from '@noble/hashes/sha2.js';
 import type { Program } from '../system/contract.js';
 import { checkLength, ProgramError } from '../system/errors.js';
-import { unescaped } from '../system/escapes.js';
+import { resolveEscapes } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { readAllText } from '../system/pipe.js';
 import { readInputs, printLines } from '../system/task.js';
@@ -29,7 +29,7 @@ function expandCharacterSet(set = ''): string[] {
       String.fromCharCode(first.charCodeAt(0) + at),
     ).join('');
   return [
-    ...unescaped(set)
+    ...resolveEscapes(set)
       .replace(/\[:(\w+):\]/g, (className, name: string) => characterClasses.get(name) ?? className)
       .replace(/([\t-~])-([\t-~])/g, expandRange),
   ];
@@ -37,26 +37,26 @@ function expandCharacterSet(set = ''): string[] {
 
 const tr: Program = async (task, args) => {
   const options = new Options(args, 'd s c');
-  const [sourceSet, to] = [expandCharacterSet(options.positionals[0]), expandCharacterSet(options.positionals[1])];
+  const [sourceSet, targetSet] = [expandCharacterSet(options.positionals[0]), expandCharacterSet(options.positionals[1])];
   const setsMin = options.has('d') === options.has('s') ? 2 : 1;
   const setsMax = options.has('d') ? setsMin : 2;
   if (sourceSet.length === 0 || options.positionals.length < setsMin || options.positionals.length > setsMax)
     throw new ProgramError(
       'usage: tr [-cs] SET1 SET2, tr [-c] -d SET, tr [-c] -s SET, or tr [-c] -ds SET1 SET2',
     );
-  const squeezed = new Set(to.length > 0 ? to : sourceSet);
+  const squeezeSet = new Set(targetSet.length > 0 ? targetSet : sourceSet);
   let lastOutput = '';
-  const translated = (character: string) => {
+  const translate = (character: string) => {
     const at = sourceSet.indexOf(character);
     // With -c, the characters outside of the set are selected.
     const isSelected = at < 0 === options.has('c');
-    const result = isSelected ? (to[at] ?? to.at(-1) ?? character) : character;
-    if ((isSelected && options.has('d')) || (options.has('s') && result === lastOutput && squeezed.has(result)))
+    const result = isSelected ? (targetSet[at] ?? targetSet.at(-1) ?? character) : character;
+    if ((isSelected && options.has('d')) || (options.has('s') && result === lastOutput && squeezeSet.has(result)))
       return '';
     lastOutput = result;
     return result;
   };
-  for await (const text of task.stdin) task.stdout([...text].map(translated).join(''));
+  for await (const text of task.stdin) task.stdout([...text].map(translate).join(''));
   return 0;
 };
 
@@ -87,7 +87,7 @@ const paste: Program = async (task, args) => {
   const options = new Options(args, 's d=');
   if (!options.has('s')) throw new ProgramError("only 'paste -s' is simulated");
   return printLines(task, [
-    (await readAllLines(task, options.positionals)).join(unescaped(options.text('d') ?? '\t').charAt(0)),
+    (await readAllLines(task, options.positionals)).join(resolveEscapes(options.text('d') ?? '\t').charAt(0)),
   ]);
 };
 
@@ -122,8 +122,8 @@ const createChecksumProgram =
   (hash: (bytes: Uint8Array) => Uint8Array): Program =>
   async (task, args) => {
     for (const name of args.length > 0 ? args : ['-']) {
-      const sum = hash(Buffer.from(await readAllText(readInputs(task, [name]))));
-      task.stdout(`${Buffer.from(sum).toString('hex')}  ${name}\n`);
+      const digest = hash(Buffer.from(await readAllText(readInputs(task, [name]))));
+      task.stdout(`${Buffer.from(digest).toString('hex')}  ${name}\n`);
     }
     return 0;
   };

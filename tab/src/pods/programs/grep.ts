@@ -73,7 +73,7 @@ export const grep: Program = async (task, args) => {
   const stopsAtFirstMatch = options.has('q') || options.has('l');
   const matchesMax = stopsAtFirstMatch ? 1 : options.number('m', Number.POSITIVE_INFINITY);
   const showsNames = (fileNames.length > 1 || options.has('H') || options.has('r')) && !options.has('h');
-  const search = async (name: string, prefixParts: readonly string[]) => {
+  const searchFile = async (name: string, prefixParts: readonly string[]) => {
     const print = stopsAtFirstMatch || options.has('c') ? () => 0 : createPrinter(task, options, prefixParts);
     let matchCount = 0;
     for await (const line of linesOf(readInputs(task, [name]))) {
@@ -87,7 +87,7 @@ export const grep: Program = async (task, args) => {
   let exitCode = 1;
   for (const name of fileNames) {
     const prefixParts = showsNames ? [name] : [];
-    const matchCount = await search(name, prefixParts);
+    const matchCount = await searchFile(name, prefixParts);
     if (options.has('c')) printLines(task, [[...prefixParts, matchCount].join(':')]);
     if (matchCount > 0) exitCode = printLines(task, options.has('l') ? [name] : []);
   }

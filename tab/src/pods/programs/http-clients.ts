@@ -91,7 +91,7 @@ function formatResponseHead({ status, headers = {}, body }: HttpResponse): strin
   return `HTTP/1.1 ${statusText(status)}\n${headerLines.join('')}\n`;
 }
 
-function save(task: Task, name: string, text: string): void {
+function writeOutput(task: Task, name: string, text: string): void {
   if (name === '-') task.stdout(text);
   else task.system.files.write(resolvePath(task, name), text);
 }
@@ -118,7 +118,7 @@ const curl: Program = async (task, args) => {
       'o|output= H|header= X|request= d|data|data-binary= w|write-out= A|user-agent=',
   );
   const { clock } = task.system.world;
-  const startedMs = clock.monotonicMs();
+  const startedAtMs = clock.monotonicMs();
   const timeoutMs = options.number('m', timeoutSecondsDefault) * 1000;
   const method = options.has('I') ? 'HEAD' : (options.text('X') ?? (options.has('d') ? 'POST' : 'GET'));
   const data = options.text('d');
@@ -134,7 +134,7 @@ const curl: Program = async (task, args) => {
     if (code !== 0 && (!options.has('s') || options.has('S'))) task.stderr(`curl: (${code}) ${error}\n`);
     const summary = (options.text('w') ?? '')
       .replaceAll('%{http_code}', String(status).padStart(3, '0'))
-      .replaceAll('%{time_total}', ((clock.monotonicMs() - startedMs) / 1000).toFixed(6));
+      .replaceAll('%{time_total}', ((clock.monotonicMs() - startedAtMs) / 1000).toFixed(6));
     task.stdout(summary.replaceAll('\\n', '\n'));
     return code;
   };
@@ -144,7 +144,7 @@ const curl: Program = async (task, args) => {
   if (options.has('f') && status >= 400)
     return reportResult(status, 22, `The requested URL returned error: ${status}`);
   const head = options.has('i') || options.has('I') ? formatResponseHead(response) : '';
-  save(task, options.text('o') ?? '-', options.has('I') ? head : head + body);
+  writeOutput(task, options.text('o') ?? '-', options.has('I') ? head : head + body);
   return reportResult(status);
 };
 
@@ -182,7 +182,7 @@ const wget: Program = async (task, args) => {
       ?.path.split('/')
       .at(-1) ||
       'index.html');
-  if (!options.has('spider')) save(task, name, response.body);
+  if (!options.has('spider')) writeOutput(task, name, response.body);
   if (!options.has('q') && name !== '-')
     task.stderr(options.has('spider') ? 'remote file exists\n' : `'${name}' saved\n`);
   return 0;

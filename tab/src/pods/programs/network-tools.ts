@@ -68,8 +68,8 @@ const dig: Program = async (task, args) => {
     args.filter((word) => !/^[+@]/.test(word)),
     'x t',
   );
-  const typeOf = (word: string) => recordTypes.find((recordType) => recordType === word.toUpperCase());
-  const name = options.positionals.find((word) => typeOf(word) === undefined);
+  const parseRecordType = (word: string) => recordTypes.find((recordType) => recordType === word.toUpperCase());
+  const name = options.positionals.find((word) => parseRecordType(word) === undefined);
   if (name === undefined) throw new ProgramError('usage: dig [@SERVER] [-x] NAME [TYPE] [+short] [+search]');
   const serverArg = args.find((word) => word.startsWith('@'));
   const servers = serverArg ? [serverArg.slice(1)] : client.nameservers;
@@ -77,7 +77,7 @@ const dig: Program = async (task, args) => {
     ? client.lookup(reverseLookupName(name), 'PTR', servers)
     : client.lookup(
         args.includes('+search') ? name : name.replace(/\.?$/, '.'),
-        options.positionals.map(typeOf).find(Boolean) ?? 'A',
+        options.positionals.map(parseRecordType).find(Boolean) ?? 'A',
         servers,
       ));
   task.signal.throwIfAborted();
@@ -119,16 +119,16 @@ const ping: Program = async (task, args) => {
   const count = options.number('c', 0) || Number.POSITIVE_INFINITY;
   task.stdout(`PING ${options.positionals[0]} (${host}): 56 data bytes\n`);
   let receivedCount = 0;
-  for (let sent = 0; sent < count; sent += 1) {
-    if (sent > 0) await sleep(task, 1_000);
-    const sentMs = world.clock.monotonicMs();
+  for (let sentCount = 0; sentCount < count; sentCount += 1) {
+    if (sentCount > 0) await sleep(task, 1_000);
+    const sentAtMs = world.clock.monotonicMs();
     const connectOptions = { timeoutMs: options.number('W', 1) * 1000, signal: task.signal };
     const result = await client.connect({ host, port: 0 }, connectOptions).catch(returnConnectError);
     if (!pingableAddress.test(host) || (result instanceof ConnectError && result.failure !== 'refused'))
       continue;
     receivedCount += 1;
     task.stdout(
-      `64 bytes from ${host}: seq=${sent} time=${(world.clock.monotonicMs() - sentMs).toFixed(3)} ms\n`,
+      `64 bytes from ${host}: seq=${sentCount} time=${(world.clock.monotonicMs() - sentAtMs).toFixed(3)} ms\n`,
     );
   }
   task.stdout(

@@ -3,7 +3,7 @@
 import { parseInteger } from '../sh/arithmetic.js';
 import type { Program } from '../system/contract.js';
 import { ProgramError, UnsupportedError } from '../system/errors.js';
-import { unescaped } from '../system/escapes.js';
+import { resolveEscapes } from '../system/escapes.js';
 import { applyFormat, type FormatArguments } from '../system/format.js';
 
 export const echo: Program = (task, args) => {
@@ -11,7 +11,7 @@ export const echo: Program = (task, args) => {
   let flags = '';
   while (/^-[neE]+$/.test(words[0] ?? '')) flags += words.shift();
   const hasEscapes = flags.lastIndexOf('e') > flags.lastIndexOf('E');
-  const text = words.map((word) => (hasEscapes ? unescaped(word, 'echo') : word)).join(' ');
+  const text = words.map((word) => (hasEscapes ? resolveEscapes(word, 'echo') : word)).join(' ');
   task.stdout(flags.includes('n') ? text : `${text}\n`);
   return 0;
 };
@@ -35,10 +35,10 @@ export const printf: Program = (task, args) => {
  */
 function createArgumentReader(values: string[]): FormatArguments {
   return {
-    convertLiteral: (text) => unescaped(text),
+    convertLiteral: (text) => resolveEscapes(text),
     nextText: (letter) => {
       const text = values.shift() ?? '';
-      if (letter === 'b') return unescaped(text, 'argument');
+      if (letter === 'b') return resolveEscapes(text, 'argument');
       return letter === 'c' && text === '' ? '\0' : text;
     },
     nextInteger: (letter) => {

@@ -1,7 +1,7 @@
 // Commands of the simulated shell that run other commands, such as watch, xargs and time.
 import type { Program } from '../system/contract.js';
 import { checkLength, ProgramError } from '../system/errors.js';
-import { unescaped } from '../system/escapes.js';
+import { resolveEscapes } from '../system/escapes.js';
 import { Options } from '../system/options.js';
 import { Pipe, readAllText } from '../system/pipe.js';
 import { printLines, findProgram, runProgram, sleep } from '../system/task.js';
@@ -38,18 +38,18 @@ const clear: Program = ({ stdin }) => {
 
 /** Splits the input of xargs into one argument list per invocation. */
 function splitIntoBatches(input: string, options: Options): string[][] {
-  const wordsOf = (text: string) =>
+  const splitWords = (text: string) =>
     (text.match(/(?:"[^"]*"|'[^']*'|\S)+/g) ?? []).map((word) =>
       word.replace(/"([^"]*)"|'([^']*)'/g, '$1$2'),
     );
-  const delimiter = options.has('0') ? '\0' : unescaped(options.text('d') ?? '');
+  const delimiter = options.has('0') ? '\0' : resolveEscapes(options.text('d') ?? '');
   const lines = input.split(delimiter || '\n').filter((line) => line.trim() !== '');
-  const rows = lines.map((line) => (delimiter === '' ? wordsOf(line) : [line]));
+  const rows = lines.map((line) => (delimiter === '' ? splitWords(line) : [line]));
   if (options.has('I') || options.has('i')) return rows;
   const items = options.has('L') ? rows : rows.flat().map((word) => [word]);
-  const size = Math.max(1, options.number('n', options.number('L', items.length)));
-  const length = Math.max(Math.ceil(items.length / size), options.has('r') ? 0 : 1);
-  return Array.from({ length }, (_, at) => items.slice(at * size, (at + 1) * size).flat());
+  const batchSize = Math.max(1, options.number('n', options.number('L', items.length)));
+  const length = Math.max(Math.ceil(items.length / batchSize), options.has('r') ? 0 : 1);
+  return Array.from({ length }, (_, at) => items.slice(at * batchSize, (at + 1) * batchSize).flat());
 }
 
 const xargs: Program = async (task, args) => {
@@ -69,9 +69,9 @@ const xargs: Program = async (task, args) => {
 
 const time: Program = async (task, command) => {
   const { clock } = task.system.world;
-  const startedMs = clock.monotonicMs();
+  const startedAtMs = clock.monotonicMs();
   const exitCode = await runProgram(task, command);
-  task.stderr(`real\t${((clock.monotonicMs() - startedMs) / 1000).toFixed(3)}s\n`);
+  task.stderr(`real\t${((clock.monotonicMs() - startedAtMs) / 1000).toFixed(3)}s\n`);
   return exitCode;
 };
 

@@ -15,11 +15,11 @@ export async function readAllLines(task: Task, names: readonly string[]): Promis
 }
 
 /** `-5` stands for `-n 5`. */
-const withCount = (args: readonly string[]) =>
+const expandCountShorthand = (args: readonly string[]) =>
   args.map((word) => word.replace(/^-(?=\d+$)/, args.includes('-n') ? '-' : '-n'));
 
 const head: Program = async (task, args) => {
-  const options = new Options(withCount(args), 'n|lines= c=');
+  const options = new Options(expandCountShorthand(args), 'n|lines= c=');
   if (options.has('c')) {
     task.stdout((await readAllText(readInputs(task, options.positionals))).slice(0, options.number('c', 0)));
     return 0;
@@ -35,7 +35,7 @@ const head: Program = async (task, args) => {
 };
 
 const tail: Program = async (task, args) => {
-  const options = new Options(withCount(args), 'n= f F');
+  const options = new Options(expandCountShorthand(args), 'n= f F');
   const [name] = options.positionals;
   const readContent = () => task.system.files.read(resolvePath(task, name ?? ''));
   const lines = options.has('F') && readContent() === undefined ? [] : await readAllLines(task, options.positionals);

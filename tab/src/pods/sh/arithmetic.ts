@@ -3,7 +3,7 @@ import { ProgramError, UnsupportedError } from '../system/errors.js';
 const tokensMax = 200;
 const tokenPattern = /[\w#]+|\+\+|--|\*\*|<<=?|>>=?|[-+*/%<>=!]=|&&|\|\||\S/g;
 const supportedToken = /^(\w+|\+\+|--|[-+*/%<>=!]=?|&&|\|\||[()?:])$/;
-const variableName = /^[A-Za-z_]/;
+const variablePattern = /^[A-Za-z_]/;
 
 /** An expression that is parsed, but not yet evaluated. `&&`, `||` and `?:` evaluate only some operands. */
 type Expression = () => bigint;
@@ -40,9 +40,9 @@ export function calculate(text: string, variables: Variables): bigint {
   if (tokens.length > tokensMax) {
     throw new ProgramError(`an arithmetic expression may have at most ${tokensMax} tokens`, 2);
   }
-  const unknown = tokens.find((token) => !supportedToken.test(token));
-  if (unknown !== undefined) throw new UnsupportedError(`'${unknown}' in arithmetic`);
-  return tokens.length === 0 ? 0n : new Parser(tokens, variables).whole()();
+  const unsupportedToken = tokens.find((token) => !supportedToken.test(token));
+  if (unsupportedToken !== undefined) throw new UnsupportedError(`'${unsupportedToken}' in arithmetic`);
+  return tokens.length === 0 ? 0n : new Parser(tokens, variables).parseAll()();
 }
 
 /** Parses a decimal, octal (`010`) or hexadecimal (`0x10`) integer with an optional sign. */
@@ -85,15 +85,15 @@ class Parser {
     this.#variables = variables;
   }
 
-  whole(): Expression {
+  parseAll(): Expression {
     const expression = this.#parseAssignment();
-    if (this.#tokens.length > 0) throw this.#unexpected();
+    if (this.#tokens.length > 0) throw this.#syntaxError();
     return expression;
   }
 
   #parseAssignment(): Expression {
     const [name = '', operator = ''] = this.#tokens;
-    if (!variableName.test(name) || !/^[-+*/%]?=$/.test(operator)) return this.#parseConditional();
+    if (!variablePattern.test(name) || !/^[-+*/%]?=$/.test(operator)) return this.#parseConditional();
     this.#tokens.splice(0, 2);
     const right = this.#parseAssignment();
     const value = operator === '=' ? right : binaryExpression(operator.charAt(0), () => this.#readVariable(name), right);
@@ -111,7 +111,7 @@ class Parser {
 
   #parseBinary(level: number): Expression {
     const operators = precedence[level];
-    if (operators === undefined) return this.#unary();
+    if (operators === undefined) return this.#parseUnary();
     let left = this.#parseBinary(level + 1);
     for (let operator = this.#take(operators); operator !== undefined; operator = this.#take(operators)) {
       left = binaryExpression(operator, left, this.#parseBinary(level + 1));
@@ -119,10 +119,10 @@ class Parser {
     return left;
   }
 
-  #unary(): Expression {
+  #parseUnary(): Expression {
     const operator = this.#take(['-', '+', '!']);
     // Evaluates `-x` as `0 - x`, and `!x` as `0 == x`.
-    if (operator !== undefined) return binaryExpression(operator === '!' ? '==' : operator, () => 0n, this.#unary());
+    if (operator !== undefined) return binaryExpression(operator === '!' ? '==' : operator, () => 0n, this.#parseUnary());
     if (this.#take(['(']) !== undefined) {
       const inner = this.#parseAssignment();
       this.#expect(')');
@@ -130,9 +130,9 @@ class Parser {
     }
     const prefix = this.#take(['++', '--']);
     const [token = ''] = this.#tokens;
-    if (!(prefix === undefined ? /^\w/ : variableName).test(token)) throw this.#unexpected();
+    if (!(prefix === undefined ? /^\w/ : variablePattern).test(token)) throw this.#syntaxError();
     this.#tokens.shift();
-    if (!variableName.test(token)) {
+    if (!variablePattern.test(token)) {
       const value = parseOperand(token);
       return () => value;
     }
@@ -159,10 +159,10 @@ class Parser {
   }
 
   #expect(token: string): void {
-    if (this.#take([token]) === undefined) throw this.#unexpected();
+    if (this.#take([token]) === undefined) throw this.#syntaxError();
   }
 
-  #unexpected(): ProgramError {
+  #syntaxError(): ProgramError {
     const [token] = this.#tokens;
     if (token === undefined) return new UnsupportedError('an incomplete arithmetic expression');
     return new UnsupportedError(`'${token}' at this position in arithmetic`);

@@ -36,11 +36,11 @@ function expandFirstGroup(parts: Word): Word[] | undefined {
   let depth = 0;
   for (const [start, part] of parts.entries()) {
     if (plainText(part) === '}') depth -= 1;
-    if (depth < 0) throw unbalanced();
+    if (depth < 0) throw unbalancedError();
     if (plainText(part) !== '{') continue;
     depth += 1;
     const { items, end } = readGroup(parts, start);
-    const choices = items.length > 1 ? items : sequence(items.flat());
+    const choices = items.length > 1 ? items : expandSequence(items.flat());
     if (choices !== undefined) {
       return choices.map((choice) => [...parts.slice(0, start), ...choice, ...parts.slice(end + 1)]);
     }
@@ -63,12 +63,12 @@ function readGroup(parts: Word, start: number): { readonly items: Word[]; readon
       depth += text === '{' ? 1 : -1;
     }
   }
-  throw unbalanced();
+  throw unbalancedError();
 }
 
-const unbalanced = () => new UnsupportedError('brace expansion with unbalanced braces');
+const unbalancedError = () => new UnsupportedError('brace expansion with unbalanced braces');
 
-function sequence(parts: Word): Word[] | undefined {
+function expandSequence(parts: Word): Word[] | undefined {
   const text = parts.map((part) => plainText(part) ?? '$').join('');
   const [, first, last] = /^(-?\d{1,9})\.\.(-?\d{1,9})$/.exec(text) ?? [];
   if (first === undefined || last === undefined) {

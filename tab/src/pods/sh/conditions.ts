@@ -22,12 +22,12 @@ const binaryOperator = /^([=!]?=|[<>]|-([ao]|eq|ne|l[te]|g[te]|[no]t|ef))$/;
 /**
  * Evaluates the arguments of `test`. As in POSIX, the argument count determines which of them are operators.
  */
-export function testHolds(task: Task, args: readonly string[]): boolean {
+export function evaluateTest(task: Task, args: readonly string[]): boolean {
   const [first = '', second = '', third = ''] = args;
   if (args.length < 2) return first !== '';
   if (args.length === 3 && binaryOperator.test(second)) return evaluateBinaryTest(first, second, third);
-  if (first === '!' && args.length <= 4) return !testHolds(task, args.slice(1));
-  if (args.length === 2 && /^-[A-Za-z]$/.test(first)) return unaryHolds(task, first, second);
+  if (first === '!' && args.length <= 4) return !evaluateTest(task, args.slice(1));
+  if (args.length === 2 && /^-[A-Za-z]$/.test(first)) return evaluateUnaryTest(task, first, second);
   const logicalOperator = args.find((word) => ['-a', '-o', '(', '!'].includes(word));
   if (logicalOperator !== undefined) throw new UnsupportedError(`combining tests with ${logicalOperator}; use && or ||`);
   if (args.length > 3) throw new ProgramError('too many arguments', 2);
@@ -56,7 +56,7 @@ function parseDecimal(text: string): bigint {
   return value;
 }
 
-function unaryHolds(task: Task, operator: string, operand: string): boolean {
+function evaluateUnaryTest(task: Task, operator: string, operand: string): boolean {
   if (operator === '-z' || operator === '-n') return (operand === '') === (operator === '-z');
   const { files } = task.system;
   const path = resolvePath(task, operand);
@@ -91,7 +91,7 @@ export async function evaluateCondition(task: Task, condition: Condition, shell:
     case 'not':
       return !(await evaluateCondition(task, condition.operand, shell));
     case 'unary':
-      return unaryHolds(task, condition.operator, await expandText(condition.word, shell));
+      return evaluateUnaryTest(task, condition.operator, await expandText(condition.word, shell));
     case 'binary':
       return evaluateComparison(condition, shell);
   }

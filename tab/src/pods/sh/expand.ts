@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages quote shell syntax
 import { checkLength, ProgramError, UnsupportedError } from '../system/errors.js';
 import { compileRe2, replaceMatches } from '../system/regex.js';
-import { wildcardSource } from '../system/wildcards.js';
+import { wildcardToRegex } from '../system/wildcards.js';
 import { calculate } from './arithmetic.js';
 import { checkArgumentCount, expandBraces } from './braces.js';
 import { defaultSeparators, joinPieces, type Piece, piecesToPattern, splitFields } from './fields.js';
@@ -147,11 +147,11 @@ async function expandVariable(part: VariablePart, shell: Expansions): Promise<Pi
   if (shell.get(name) === undefined) return [];
   switch (modifier.kind) {
     case 'trim':
-      return value === '' ? [] : toPieces(part, await trim(value, modifier, shell));
+      return value === '' ? [] : toPieces(part, await trimPattern(value, modifier, shell));
     case 'replace':
       return toPieces(part, await replacePattern(value, modifier, shell));
     case 'substring':
-      return toPieces(part, await substring(value, modifier, shell));
+      return toPieces(part, await extractSubstring(value, modifier, shell));
   }
 }
 
@@ -179,11 +179,11 @@ async function expandFallback(
   return toPieces(part, text);
 }
 
-async function trim(value: string, { operator, pattern }: ModifierOf<'trim'>, shell: Expansions) {
-  const source = wildcardSource(await expandPattern(pattern, shell), operator === '#' ? '.*?' : '.*');
+async function trimPattern(value: string, { operator, pattern }: ModifierOf<'trim'>, shell: Expansions) {
+  const source = wildcardToRegex(await expandPattern(pattern, shell), operator === '#' ? '.*?' : '.*');
   const remainderGroup = operator === '%%' ? '(.*?)' : '(.*)';
-  const whole = operator.startsWith('#') ? source + remainderGroup : remainderGroup + source;
-  return compileRe2(`(?s)^${whole}$`).replace(value, ([, rest = '']) => rest);
+  const regexSource = operator.startsWith('#') ? source + remainderGroup : remainderGroup + source;
+  return compileRe2(`(?s)^${regexSource}$`).replace(value, ([, rest = '']) => rest);
 }
 
 async function replacePattern(value: string, modifier: ModifierOf<'replace'>, shell: Expansions): Promise<string> {
@@ -198,12 +198,12 @@ async function replacePattern(value: string, modifier: ModifierOf<'replace'>, sh
   }
   if (pattern === '') return value;
   const replacement = joinPieces(pieces);
-  return replaceMatches(compileRe2(`(?s)${wildcardSource(pattern)}`), value, ([match = ''], index) =>
+  return replaceMatches(compileRe2(`(?s)${wildcardToRegex(pattern)}`), value, ([match = ''], index) =>
     index === 0 || modifier.isGlobal ? replacement : match,
   );
 }
 
-async function substring(value: string, modifier: ModifierOf<'substring'>, shell: Expansions) {
+async function extractSubstring(value: string, modifier: ModifierOf<'substring'>, shell: Expansions) {
   const characters = [...value];
   const offset = Number(await expandArithmetic(modifier.offset, shell));
   const start = offset < 0 ? characters.length + offset : offset;

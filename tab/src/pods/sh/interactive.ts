@@ -1,7 +1,7 @@
 import type { Task } from '../system/contract.js';
 import { checkLength } from '../system/errors.js';
 import { linesOf } from '../system/pipe.js';
-import { runInterruptible, resolvePath, unlessKilled } from '../system/task.js';
+import { runInterruptible, resolvePath, rejectIfKilled } from '../system/task.js';
 import { Tty } from '../system/tty.js';
 import { Interpreter } from './interpreter.js';
 import { Jobs } from './jobs.js';
@@ -27,7 +27,7 @@ export async function readContinuationLines({ stdin, stdout, signal }: Task, lin
   let script = line;
   while (stdin instanceof Tty && isIncomplete(`${script}\n`)) {
     if (!stdin.hasBufferedInput) stdout('> ');
-    const nextLine = await unlessKilled(signal, linesOf(stdin).next());
+    const nextLine = await rejectIfKilled(signal, linesOf(stdin).next());
     if (nextLine.done) break;
     script = checkLength(`${script}\n${nextLine.value}`);
   }

@@ -59,7 +59,7 @@ export class Interpreter implements RunningShell {
   /** The number of enclosing conditions. Inside them, `set -e` does not apply. */
   #conditionDepth = 0;
   #callDepth = 0;
-  #substitutions = 0;
+  #substitutionCount = 0;
   #outputFileCount = 0;
   /** The aliases that are running, and so are not expanded again. */
   #activeAliases = new Set<string>();
@@ -120,15 +120,15 @@ export class Interpreter implements RunningShell {
 
   #callFunction(task: Task, body: Command, functionArgs: readonly string[]): Promise<number> {
     const { args, shadowedVariables, loopDepth } = this.state;
-    const shadowed = new Map<string, string | undefined>();
+    const savedVariables = new Map<string, string | undefined>();
     Object.assign(this.state, {
       args: [...args.slice(0, 1), ...functionArgs],
-      shadowedVariables: shadowed,
+      shadowedVariables: savedVariables,
       loopDepth: 0,
     });
     return this.#callUntilReturn(task, body).finally(() => {
       Object.assign(this.state, { args, shadowedVariables, loopDepth });
-      restoreVariables(task, shadowed);
+      restoreVariables(task, savedVariables);
     });
   }
 
@@ -159,11 +159,11 @@ export class Interpreter implements RunningShell {
       case 'not':
         return (await this.#runCondition(task, command.command)) ? 1 : 0;
       case 'subshell':
-        return this.#subshell(task, command.command);
+        return this.#runSubshell(task, command.command);
       case 'background':
         // A ProgramError arrives here if the job could not print it, for example to a full disk.
         this.state.jobs.start(task, command.text, (job) =>
-          this.#subshell(job, command.command).catch(exitCodeOfError),
+          this.#runSubshell(job, command.command).catch(exitCodeOfError),
         );
         return 0;
       case 'function':
@@ -226,34 +226,34 @@ export class Interpreter implements RunningShell {
   /** Expands the words, then the assignments, and only then applies the redirections. */
   async #runSimple(task: Task, { words, redirects }: SimpleCommand): Promise<number> {
     const expansions = this.#createExpansions(task);
-    const substitutionsBefore = this.#substitutions;
+    const substitutionsBefore = this.#substitutionCount;
     const nameIndex = words.findIndex((word) => !isAssignment(word));
     const assignments = nameIndex < 0 ? words : words.slice(0, nameIndex);
     const commandWords = words.slice(assignments.length);
     const [name, ...args] = await expandCommand(commandWords, expansions);
-    const shadowed = new Map<string, string | undefined>();
-    const traced: string[] = [];
+    const savedVariables = new Map<string, string | undefined>();
+    const tracedAssignments: string[] = [];
     // The targets of redirections do not see the assignments before a command.
     const redirectedTask = name === undefined ? undefined : await this.#redirect(task, redirects);
     if (name !== undefined && redirectedTask === undefined) return 1;
     for (const word of assignments) {
       const assignment = await expandAssignment(word, expansions);
       const [variable = ''] = assignment.split('=');
-      if (!shadowed.has(variable)) shadowed.set(variable, task.env.get(variable));
+      if (!savedVariables.has(variable)) savedVariables.set(variable, task.env.get(variable));
       assignVariable(task, assignment);
-      traced.push(assignment);
+      tracedAssignments.push(assignment);
     }
     if (this.state.options.has('xtrace'))
-      task.stderr(`+ ${[...traced, name ?? [], ...args].flat().join(' ')}\n`);
+      task.stderr(`+ ${[...tracedAssignments, name ?? [], ...args].flat().join(' ')}\n`);
     if (name === undefined || redirectedTask === undefined) {
       if ((await this.#redirect(task, redirects)) === undefined) return 1;
-      return this.#substitutions > substitutionsBefore ? this.state.lastExitCode : 0;
+      return this.#substitutionCount > substitutionsBefore ? this.state.lastExitCode : 0;
     }
     const mayBeAlias = commandWords[0]?.length === 1 && plainText(commandWords[0][0]) === name;
     const execution =
       (mayBeAlias ? this.#runAlias(redirectedTask, name, args) : undefined) ??
       this.#runByName(redirectedTask, name, args);
-    return execution.finally(() => restoreVariables(task, shadowed));
+    return execution.finally(() => restoreVariables(task, savedVariables));
   }
 
   /** Returns undefined if the name is not an alias. */
@@ -320,21 +320,21 @@ export class Interpreter implements RunningShell {
     }));
     const stageRuns = stages.map(({ command, output, abortController }, index) => {
       const reader = stages[index + 1];
-      const toReader = (text: string) =>
+      const writeToReader = (text: string) =>
         reader?.abortController.signal.aborted ? abortController.abort() : output.write(text);
       const streams = {
         stdin: stages[index - 1]?.output ?? task.stdin,
-        stdout: reader === undefined ? task.stdout : toReader,
+        stdout: reader === undefined ? task.stdout : writeToReader,
       };
       return runKillable({ ...task, ...streams }, abortController, brokenPipeCode, (stage) =>
-        this.#subshell(stage, command),
+        this.#runSubshell(stage, command),
       ).finally(() => output.end());
     });
     const codes = await Promise.all(stageRuns);
     return codes.findLast((code) => code !== 0 || !this.state.options.has('pipefail')) ?? 0;
   }
 
-  #subshell(task: Task, command: Command): Promise<number> {
+  #runSubshell(task: Task, command: Command): Promise<number> {
     const shell = new Interpreter(subshellState(this.state));
     shell.#conditionDepth = this.#conditionDepth;
     shell.#activeAliases = new Set(this.#activeAliases);
@@ -359,7 +359,7 @@ export class Interpreter implements RunningShell {
     const { world, container } = task.system;
     let code = 0;
     for (;;) {
-      const startedMs = world.clock.monotonicMs();
+      const startedAtMs = world.clock.monotonicMs();
       this.state.loopDepth += 1;
       try {
         if (!(await shouldContinue())) return code;
@@ -373,10 +373,10 @@ export class Interpreter implements RunningShell {
       } finally {
         this.state.loopDepth -= 1;
       }
-      const remainingMs = startedMs + iterationMinMs - world.clock.monotonicMs();
+      const remainingMs = startedAtMs + iterationMinMs - world.clock.monotonicMs();
       if (remainingMs <= 0) continue;
       // Counts the delay as CPU time, because a real shell would have kept looping.
-      container?.work(remainingMs);
+      container?.addCpuTime(remainingMs);
       await sleep(task, remainingMs);
     }
   }
@@ -391,7 +391,7 @@ export class Interpreter implements RunningShell {
       matchPaths: (pattern) => matchingPaths(task, pattern),
       captureOutput: async (command) => {
         const { text, code } = await this.#captureOutput(task, command);
-        this.#substitutions += 1;
+        this.#substitutionCount += 1;
         state.lastExitCode = code;
         return text;
       },
@@ -409,7 +409,7 @@ export class Interpreter implements RunningShell {
     const stdout = (piece: string) => {
       text = checkLength(text + piece);
     };
-    const code = await this.#subshell({ ...task, stdout }, command);
+    const code = await this.#runSubshell({ ...task, stdout }, command);
     return { text, code };
   }
 }

@@ -12,7 +12,7 @@ export function parseCondition(source: Source, wordParser: WordParser): Conditio
   };
   const parseOr = (): Condition => parseChain('||', () => parseChain('&&', parsePrimary));
   const operand = (): Word => {
-    if (source.acceptToken(/(?=\]\](?![^\s;&|)]))/y)) throw source.unexpected();
+    if (source.acceptToken(/(?=\]\](?![^\s;&|)]))/y)) throw source.syntaxError();
     return wordParser.parseWord();
   };
   const parsePrimary = (): Condition => {
@@ -22,19 +22,19 @@ export function parseCondition(source: Source, wordParser: WordParser): Conditio
       source.expect(')');
       return inner;
     }
-    const unary = source.token(/-[A-Za-z](?=\s)/y);
-    if (unary !== undefined) return { kind: 'unary', operator: unary, word: operand() };
+    const unaryOperator = source.takeToken(/-[A-Za-z](?=\s)/y);
+    if (unaryOperator !== undefined) return { kind: 'unary', operator: unaryOperator, word: operand() };
     const left = operand();
-    const operator = source.token(/(=~|[=!]?=|-[a-z]{2})(?=\s)|[<>]/y);
+    const operator = source.takeToken(/(=~|[=!]?=|-[a-z]{2})(?=\s)|[<>]/y);
     if (operator === undefined) return { kind: 'unary', operator: '-n', word: left };
     if (operator === '<' || operator === '>') throw new UnsupportedError(`the operator ${operator} in [[ ]]`);
     const right = operator === '=~' ? parseRegexWord(source, wordParser) : operand();
-    if (source.sees(/\(/y)) throw new UnsupportedError('extended patterns such as @(a|b)');
+    if (source.lookingAt(/\(/y)) throw new UnsupportedError('extended patterns such as @(a|b)');
     return { kind: 'binary', operator, left, right };
   };
   const condition = parseOr();
   source.expect(']]');
-  if (!source.sees(endOfWord)) throw source.unexpected();
+  if (!source.lookingAt(endOfWord)) throw source.syntaxError();
   return condition;
 }
 
@@ -44,7 +44,7 @@ function parseRegexWord(source: Source, wordParser: WordParser): Word {
   let openGroups = 0;
   source.skipBlanks();
   for (;;) {
-    parts.push(...wordParser.unquoted(openGroups > 0 ? /[()]/y : /[\s;&()<>]/y));
+    parts.push(...wordParser.parseUntil(openGroups > 0 ? /[()]/y : /[\s;&()<>]/y));
     const parenthesis = source.take(openGroups > 0 ? /[()]/y : /\(/y);
     if (parenthesis === undefined) return parts;
     openGroups += parenthesis === '(' ? 1 : -1;

@@ -1,6 +1,6 @@
 // biome-ignore-all lint/suspicious/noTemplateCurlyInString: the messages quote shell syntax
 import { UnsupportedError } from '../system/errors.js';
-import { unescaped } from '../system/escapes.js';
+import { resolveEscapes } from '../system/escapes.js';
 import { EarlyEnd, type UnsupportedSyntax, type Source } from './source.js';
 import {
   type Command,
@@ -32,7 +32,7 @@ const unsupportedExpansions: readonly UnsupportedSyntax[] = [
 /** Parses the commands inside a word. */
 export interface CommandParsers {
   /** Parses commands up to and including the closing parenthesis. */
-  readonly substitution: () => Command;
+  readonly parseSubstitution: () => Command;
   readonly parseScript: (source: Source) => Command;
   readonly parseHereDocument: (source: Source) => Word;
 }
@@ -49,15 +49,15 @@ export class WordParser {
 
   parseWord(): Word {
     this.#source.skipBlanks();
-    const word = this.unquoted(endOfWord);
-    if (word.length === 0) throw this.#source.unexpected();
+    const word = this.parseUntil(endOfWord);
+    if (word.length === 0) throw this.#source.syntaxError();
     return word;
   }
 
   /** Reads up to the first match of `end` that is outside of quotes and expansions. */
-  unquoted(end: RegExp): Word {
+  parseUntil(end: RegExp): Word {
     const parts: Part[][] = [];
-    while (!this.#source.isAtEnd && !this.#source.sees(end)) parts.push(this.#unquotedParts());
+    while (!this.#source.isAtEnd && !this.#source.lookingAt(end)) parts.push(this.#parseUnquotedParts());
     return joinTexts(parts.flat());
   }
 
@@ -84,15 +84,15 @@ export class WordParser {
     return this.#commandParsers.parseHereDocument(this.#source.nestedSource(text));
   }
 
-  #unquotedParts(): Part[] {
+  #parseUnquotedParts(): Part[] {
     const source = this.#source;
     source.rejectUnsupported(unsupportedInWords);
     if (source.accept(/\$'/y)) {
-      const text = unescaped(this.#readQuotedText(/(\\.|[^'\\])*'/sy));
+      const text = resolveEscapes(this.#readQuotedText(/(\\.|[^'\\])*'/sy));
       if (text.includes('\0')) throw new UnsupportedError("a null character in $'...'");
       return [quotedText(text)];
     }
-    if (source.accept(/<\(/y)) return [{ kind: 'outputFile', isQuoted: true, command: this.#substitution() }];
+    if (source.accept(/<\(/y)) return [{ kind: 'outputFile', isQuoted: true, command: this.#parseSubstitution() }];
     if (source.accept(/"/y)) return this.#parseDoubleQuoted();
     if (source.accept(/'/y)) return [quotedText(this.#readQuotedText(/[^']*'/y))];
     if (source.accept(/\\\n/y)) return [];
@@ -112,7 +112,7 @@ export class WordParser {
   #parseQuotedParts(end: RegExp, escapes: RegExp): Part[] {
     const source = this.#source;
     const parts: Part[] = [];
-    while (!source.isAtEnd && !source.sees(end)) {
+    while (!source.isAtEnd && !source.lookingAt(end)) {
       const escapedText = source.take(escapes)?.slice(1);
       if (escapedText === undefined)
         parts.push(this.#parseExpansion(true) ?? quotedText(source.take(/.[^"':}`$\\]*/sy) ?? ''));
@@ -123,7 +123,7 @@ export class WordParser {
 
   #parseExpansion(isQuoted: boolean): Part | undefined {
     const source = this.#source;
-    if (!source.sees(/[`$]/y)) return undefined;
+    if (!source.lookingAt(/[`$]/y)) return undefined;
     source.rejectUnsupported(unsupportedExpansions);
     const openingToken = source.take(/`|\$(\(\(?|\{|[A-Za-z_]\w*|[\d?#@*$!-])/y);
     switch (openingToken) {
@@ -135,7 +135,7 @@ export class WordParser {
         return { kind: 'output', isQuoted, command: this.#commandParsers.parseScript(source.nestedSource(script)) };
       }
       case '$(':
-        return { kind: 'output', isQuoted, command: this.#substitution() };
+        return { kind: 'output', isQuoted, command: this.#parseSubstitution() };
       case '$((':
         return { kind: 'arithmetic', isQuoted, expression: this.parseArithmetic(this.readArithmeticText()) };
       case '${':
@@ -145,8 +145,8 @@ export class WordParser {
     }
   }
 
-  #substitution(): Command {
-    return this.#source.parseNested(this.#commandParsers.substitution);
+  #parseSubstitution(): Command {
+    return this.#source.parseNested(this.#commandParsers.parseSubstitution);
   }
 
   #parseBracedVariable(isQuoted: boolean): Part {
@@ -161,7 +161,7 @@ export class WordParser {
 
   #badSubstitutionError(): Error {
     const rest = this.#source.peek(/.{1,20}/sy);
-    return rest === undefined ? this.#source.unexpected('}') : new UnsupportedError(`'${rest}' in \${...}`);
+    return rest === undefined ? this.#source.syntaxError('}') : new UnsupportedError(`'${rest}' in \${...}`);
   }
 
   #parseModifier(isQuoted: boolean): Modifier | undefined {
@@ -178,15 +178,15 @@ export class WordParser {
         length: source.accept(/:/y) ? this.#parseQuotedParts(/["'}]|\\[^\n]/y, /\\\n/y) : undefined,
       };
     }
-    if (/^[#%]/.test(operator)) return { kind: 'trim', operator, pattern: this.unquoted(/\}/y) };
+    if (/^[#%]/.test(operator)) return { kind: 'trim', operator, pattern: this.parseUntil(/\}/y) };
     if (operator.startsWith('/')) {
       // After `//`, a third slash belongs to the pattern.
       const slash = source.accept(/\//y) ? [quotedText('/')] : [];
-      const pattern = [...slash, ...this.unquoted(/[/}]/y)];
-      const replacement = source.accept(/\//y) ? this.unquoted(/\}/y) : [];
+      const pattern = [...slash, ...this.parseUntil(/[/}]/y)];
+      const replacement = source.accept(/\//y) ? this.parseUntil(/\}/y) : [];
       return { kind: 'replace', isGlobal: operator === '//', pattern, replacement };
     }
-    return { kind: 'fallback', operator, word: isQuoted ? this.#parseQuotedFallback() : this.unquoted(/\}/y) };
+    return { kind: 'fallback', operator, word: isQuoted ? this.#parseQuotedFallback() : this.parseUntil(/\}/y) };
   }
 
   /** Reads the word of `"${NAME:-word}"`. Shells disagree about single quotes and most backslashes there. */
@@ -196,7 +196,7 @@ export class WordParser {
     let isInInnerQuotes = false;
     for (;;) {
       parts.push(...this.#parseQuotedParts(isInInnerQuotes ? /\$?"|\\[^$`\\"]/y : /\$?["']|\}/y, /\\[$`\\\n"}]/y));
-      if (source.isAtEnd || source.sees(/\}/y)) return parts;
+      if (source.isAtEnd || source.lookingAt(/\}/y)) return parts;
       if (!source.accept(/"/y))
         throw new UnsupportedError(`${source.peek(/\\.|\$?./sy)} inside "\${NAME:-...}"`);
       isInInnerQuotes = !isInInnerQuotes;

@@ -63,7 +63,7 @@ class Parser {
   constructor(source: Source) {
     this.#source = source;
     this.#wordParser = new WordParser(source, {
-      substitution: () => this.#substitution(),
+      parseSubstitution: () => this.#parseSubstitution(),
       parseScript: (inner) => new Parser(inner).parseAll(),
       parseHereDocument: (inner) => new Parser(inner).#wordParser.parseHereDocument(),
     });
@@ -71,12 +71,12 @@ class Parser {
 
   parseAll(): Command {
     const command = this.#parseList();
-    if (!this.#source.isAtEnd) throw this.#source.unexpected();
+    if (!this.#source.isAtEnd) throw this.#source.syntaxError();
     this.#readHereDocuments();
     return command;
   }
 
-  #substitution(): Command {
+  #parseSubstitution(): Command {
     const outerDocuments = this.#hereDocuments.splice(0);
     const command = this.#parseList();
     this.#source.expect(')');
@@ -90,11 +90,11 @@ class Parser {
   #parseList(): Command & { readonly commands: readonly Command[] } {
     const source = this.#source;
     const commands: Command[] = [];
-    for (this.#skipNewlines(); !source.sees(endOfList); this.#skipNewlines()) {
+    for (this.#skipNewlines(); !source.lookingAt(endOfList); this.#skipNewlines()) {
       const start = source.position;
       const command = this.#parseChain();
       const text = source.text.slice(start, source.position).trim();
-      const separator = source.token(/;(?![;&])|&|(?=\n)/y);
+      const separator = source.takeToken(/;(?![;&])|&|(?=\n)/y);
       commands.push(separator === '&' ? { kind: 'background', command, text } : command);
       if (separator === undefined) break;
     }
@@ -103,13 +103,13 @@ class Parser {
 
   #parseBody(): Command {
     const list = this.#parseList();
-    if (list.commands.length === 0) throw this.#source.unexpected();
+    if (list.commands.length === 0) throw this.#source.syntaxError();
     return list;
   }
 
   #parseBodyUntil(terminator: string): Command {
     const body = this.#parseBody();
-    if (!this.#source.sees(endOfList)) throw this.#source.unexpected(terminator);
+    if (!this.#source.lookingAt(endOfList)) throw this.#source.syntaxError(terminator);
     this.#source.expect(terminator);
     return body;
   }
@@ -118,7 +118,7 @@ class Parser {
     const first = this.#parsePipeline();
     const rest: ChainLink[] = [];
     for (;;) {
-      const operator = this.#source.token(/&&|\|\|/y);
+      const operator = this.#source.takeToken(/&&|\|\|/y);
       if (operator === undefined) return rest.length === 0 ? first : { kind: 'chain', first, rest };
       this.#skipNewlines();
       rest.push({ operator, command: this.#parsePipeline() });
@@ -142,25 +142,25 @@ class Parser {
     const source = this.#source;
     source.skipBlanks();
     source.rejectUnsupported(unsupportedCommands);
-    if (source.sees(endOfList) || source.sees(keywordPattern('in|!|\\]\\]'))) throw source.unexpected();
+    if (source.lookingAt(endOfList) || source.lookingAt(keywordPattern('in|!|\\]\\]'))) throw source.syntaxError();
     const functionHeader = source.take(/function +[\w.:-]+( *\( *\))?|[\w.:-]+ *\( *\)/y);
     if (functionHeader !== undefined) return this.#parseFunction(functionHeader.replace(/^function |[ ()]/g, ''));
-    return this.#parseRedirectedCompound() ?? this.#simple();
+    return this.#parseRedirectedCompound() ?? this.#parseSimple();
   }
 
   #parseFunction(name: string): Command {
     this.#skipNewlines();
     const body = this.#parseRedirectedCompound();
-    if (body === undefined) throw this.#source.unexpected('{');
+    if (body === undefined) throw this.#source.syntaxError('{');
     return { kind: 'function', name, body };
   }
 
-  #simple(): Command {
+  #parseSimple(): Command {
     const source = this.#source;
     const words: Word[] = [];
     const redirects = this.#parseRedirects();
     let hasCommandName = false;
-    while (!source.sees(endOfWord)) {
+    while (!source.lookingAt(endOfWord)) {
       if (!hasCommandName) source.rejectUnsupported(unsupportedAssignments);
       const word = this.#wordParser.parseWord();
       hasCommandName ||= !isAssignment(word);
@@ -168,7 +168,7 @@ class Parser {
       redirects.push(...this.#parseRedirects());
     }
     source.rejectUnsupported([[/(?<=[?*+@!])\(/y, 'extended patterns such as @(a|b)']]);
-    if (words.length + redirects.length === 0) throw source.unexpected();
+    if (words.length + redirects.length === 0) throw source.syntaxError();
     return { kind: 'simple', words, redirects };
   }
 
@@ -181,7 +181,7 @@ class Parser {
 
   #parseCompound(): Command | undefined {
     const source = this.#source;
-    const openingToken = source.token(/\(\(?/y) ?? source.token(compoundKeyword);
+    const openingToken = source.takeToken(/\(\(?/y) ?? source.takeToken(compoundKeyword);
     switch (openingToken) {
       case '((':
         return { kind: 'calculation', expression: this.#wordParser.parseArithmetic(this.#wordParser.readArithmeticText()) };
@@ -217,7 +217,7 @@ class Parser {
       source.expect(')');
       branches.push({ patterns, body: this.#parseList() });
       source.rejectUnsupported([[/;;?&/y, ';& and ;;& in case']]);
-      if (!source.accept(/;;/y) && !source.sees(keywordPattern('esac'))) throw source.unexpected(';;');
+      if (!source.accept(/;;/y) && !source.lookingAt(keywordPattern('esac'))) throw source.syntaxError(';;');
     }
     return { kind: 'case', word, branches };
   }
@@ -226,8 +226,8 @@ class Parser {
     const source = this.#source;
     const condition = this.#parseBodyUntil('then');
     const body = this.#parseBody();
-    const nextKeyword = source.token(keywordPattern('elif|else|fi'));
-    if (nextKeyword === undefined) throw source.unexpected('fi');
+    const nextKeyword = source.takeToken(keywordPattern('elif|else|fi'));
+    if (nextKeyword === undefined) throw source.syntaxError('fi');
     if (nextKeyword === 'fi') return { kind: 'if', condition, body, otherwise: emptyList };
     const otherwise = nextKeyword === 'elif' ? source.parseNested(() => this.#parseIf()) : this.#parseBodyUntil('fi');
     return { kind: 'if', condition, body, otherwise };
@@ -249,8 +249,8 @@ class Parser {
 
   #parseForLoop(): Command {
     const source = this.#source;
-    const name = source.token(/[A-Za-z_]\w*/y);
-    if (name === undefined) throw source.unexpected('a variable name');
+    const name = source.takeToken(/[A-Za-z_]\w*/y);
+    if (name === undefined) throw source.syntaxError('a variable name');
     this.#skipNewlines();
     if (!source.acceptToken(keywordPattern('in')))
       return { kind: 'for', name, words: [allArguments], body: this.#parseLoopBody() };
@@ -260,7 +260,7 @@ class Parser {
   }
 
   #parseLoopBody(): Command {
-    this.#source.token(/;/y);
+    this.#source.takeToken(/;/y);
     this.#skipNewlines();
     this.#source.rejectUnsupported([[keywordPattern('\\{'), 'a loop body in braces']]);
     this.#expectKeyword('do');
@@ -269,7 +269,7 @@ class Parser {
 
   #expectKeyword(word: string): void {
     this.#skipNewlines();
-    if (!this.#source.acceptToken(keywordPattern(word))) throw this.#source.unexpected(word);
+    if (!this.#source.acceptToken(keywordPattern(word))) throw this.#source.syntaxError(word);
   }
 
   #parseRedirects(): Redirect[] {
@@ -294,7 +294,7 @@ class Parser {
       const isLiteral = document.target.some(({ isQuoted }) => isQuoted);
       let text = '';
       for (;;) {
-        if (source.isAtEnd) throw source.unexpected(delimiter);
+        if (source.isAtEnd) throw source.syntaxError(delimiter);
         if (document.operator === '<<-') source.accept(/\t*/y);
         const line = source.take(isLiteral ? /[^\n]*\n?/y : /([^\n\\]+|\\.?)*\n?/sy) ?? '';
         if (line.replace(/\r?\n$/, '') === delimiter) break;

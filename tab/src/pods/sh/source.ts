@@ -36,26 +36,26 @@ export class Source extends Scanner {
     this.accept(/([ \t\r]|\\\n)*(#[^\n]*)?/y);
   }
 
-  token(pattern: RegExp): string | undefined {
+  takeToken(pattern: RegExp): string | undefined {
     this.skipBlanks();
     return this.take(pattern);
   }
 
   acceptToken(pattern: RegExp): boolean {
-    return this.token(pattern) !== undefined;
+    return this.takeToken(pattern) !== undefined;
   }
 
   expect(text: string): void {
-    if (!this.text.startsWith(text, this.position)) throw this.unexpected(text);
+    if (!this.text.startsWith(text, this.position)) throw this.syntaxError(text);
     this.position += text.length;
   }
 
   rejectUnsupported(patterns: readonly UnsupportedSyntax[]): void {
-    const match = patterns.find(([pattern]) => this.sees(pattern));
+    const match = patterns.find(([pattern]) => this.lookingAt(pattern));
     if (match !== undefined) throw new UnsupportedError(match[1]);
   }
 
-  unexpected(expected?: string): ProgramError {
+  syntaxError(expected?: string): ProgramError {
     const token = this.peek(/\w{1,20}|./sy);
     const hint = expected === undefined ? '' : ` (expecting ${expected})`;
     if (token === undefined) return new EarlyEnd(`syntax error: unexpected end of file${hint}`, 2);

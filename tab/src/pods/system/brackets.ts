@@ -31,14 +31,14 @@ function translateMember(scanner: Scanner, { takeEscape }: BracketSyntax): strin
   const rangeDash = /-(?=[^\]])/y;
   const className = scanner.take(/\[[:.=](\w*[:.=]\])?/y);
   if (className !== undefined) {
-    if (characterClass.test(className) && !scanner.sees(rangeDash)) return className;
+    if (characterClass.test(className) && !scanner.lookingAt(rangeDash)) return className;
     throw new UnsupportedError(`${className} in a bracket expression`);
   }
   const rangeStart = takeCodePoint();
   if (!scanner.accept(rangeDash)) return hexEscape(rangeStart);
-  const endsWithClass = scanner.sees(/\[[:.=]/y);
+  const endsWithClass = scanner.lookingAt(/\[[:.=]/y);
   const rangeEnd = takeCodePoint();
-  if (rangeEnd < rangeStart || endsWithClass || scanner.sees(rangeDash)) {
+  if (rangeEnd < rangeStart || endsWithClass || scanner.lookingAt(rangeDash)) {
     throw new UnsupportedError('a reversed or chained range in a bracket expression');
   }
   return `${hexEscape(rangeStart)}-${hexEscape(rangeEnd)}`;

@@ -53,7 +53,7 @@ export interface ContainerControl {
   /** Adds to the simulated memory usage. Kills the container if its memory exceeds the limit. */
   allocate(bytes: number): void;
   /** Counts CPU time for the container's usage. No simulated time passes. */
-  work(cpuMs: number): void;
+  addCpuTime(cpuMs: number): void;
   /** Without a handler, a container ignores SIGTERM, like every process with the id 1. */
   onTerminate(handler: () => void): void;
   /** Sends SIGTERM to the container's main process. */

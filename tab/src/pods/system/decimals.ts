@@ -2,7 +2,7 @@
 // even digit and toFixed() rounds it up, so these functions calculate with exact fractions instead.
 
 /** Returns `value * 10 ** power`, rounded to the nearest integer. */
-function scaled(value: number, power: number): bigint {
+function scaleAndRound(value: number, power: number): bigint {
   let scaledValue = value;
   let denominator = 10n ** BigInt(Math.max(0, -power));
   while (!Number.isInteger(scaledValue)) {
@@ -16,7 +16,7 @@ function scaled(value: number, power: number): bigint {
   return roundsUp ? quotient + 1n : quotient;
 }
 
-function withPoint(integer: bigint, decimals: number): string {
+function insertDecimalPoint(integer: bigint, decimals: number): string {
   const digits = String(integer).padStart(decimals + 1, '0');
   return decimals === 0 ? digits : `${digits.slice(0, -decimals)}.${digits.slice(-decimals)}`;
 }
@@ -29,12 +29,12 @@ function decimalExponent(value: number, decimals: number): number {
 }
 
 export function fixedNotation(value: number, decimals: number): string {
-  return withPoint(scaled(value, decimals), decimals);
+  return insertDecimalPoint(scaleAndRound(value, decimals), decimals);
 }
 
 export function exponentNotation(value: number, decimals: number): string {
   const exponent = decimalExponent(value, decimals);
-  const mantissa = withPoint(scaled(value, decimals - exponent), decimals);
+  const mantissa = insertDecimalPoint(scaleAndRound(value, decimals - exponent), decimals);
   return `${mantissa}e${exponent < 0 ? '-' : '+'}${String(Math.abs(exponent)).padStart(2, '0')}`;
 }
 

@@ -16,7 +16,7 @@ const escapeSyntaxes = {
 };
 
 /** Resolves escapes such as `\n` and `\033`. An unknown escape keeps its backslash. */
-export function unescaped(text: string, syntax: keyof typeof escapeSyntaxes = 'format'): string {
+export function resolveEscapes(text: string, syntax: keyof typeof escapeSyntaxes = 'format'): string {
   return text.replace(escapeSyntaxes[syntax], (sequence, code: string) => {
     if (/^[cuU]/.test(code)) throw new UnsupportedError(`the escape ${sequence}`);
     if (/^\d/.test(code)) return asciiCharacter(Number.parseInt(code, 8));

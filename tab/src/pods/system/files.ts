@@ -69,19 +69,19 @@ export class Files {
   list(folder: string): string[] | undefined {
     if (this.read(folder) !== undefined) return undefined;
     const { disk, path } = this.#locate(folder);
-    const namesBelow = (paths: Iterable<string>, top: string) =>
+    const namesBelow = (paths: Iterable<string>, parent: string) =>
       [...paths]
-        .filter((subpath) => isWithin(subpath, top))
-        .map((subpath) => diskPath(subpath.slice(top.length)).split('/')[0] ?? '');
+        .filter((subpath) => isWithin(subpath, parent))
+        .map((subpath) => diskPath(subpath.slice(parent.length)).split('/')[0] ?? '');
     const names = [...namesBelow(disk.keys(), path), ...namesBelow(this.#mounts.keys(), diskPath(folder))];
     if (names.length === 0 && diskPath(folder) !== '') return undefined;
     return [...new Set(names)].filter((name) => name !== '').sort();
   }
 
   /** Lists a folder recursively, as suffixes of its path: '' (the folder itself), '/a', '/a/b'. */
-  walk(tree: string): string[] {
-    const walkChild = (name: string) => this.walk(`${tree}/${name}`).map((subpath) => `/${name}${subpath}`);
-    return ['', ...(this.list(tree) ?? []).flatMap(walkChild)];
+  walk(rootPath: string): string[] {
+    const walkChild = (name: string) => this.walk(`${rootPath}/${name}`).map((subpath) => `/${name}${subpath}`);
+    return ['', ...(this.list(rootPath) ?? []).flatMap(walkChild)];
   }
 
   /** Lists the root file system, followed by the mounts, longest path first. Sizes are in characters. */
@@ -101,17 +101,17 @@ export class Files {
     if (file === '/dev/null') return;
     if (this.list(file) !== undefined) throw new ProgramError(`can't create ${file}: Is a directory`);
     const { disk, path } = this.#locateWritable(file, 'create');
-    store(disk, path, checkLength(text));
+    writeWithinQuota(disk, path, checkLength(text));
   }
 
   makeFolder(folder: string): void {
     if (this.exists(folder)) return;
     const { disk, path } = this.#locateWritable(folder, 'create');
-    store(disk, `${path}/`, '');
+    writeWithinQuota(disk, `${path}/`, '');
   }
 
-  remove(tree: string): void {
-    const { disk, path } = this.#locateWritable(tree, 'remove');
+  remove(rootPath: string): void {
+    const { disk, path } = this.#locateWritable(rootPath, 'remove');
     removeTree(disk, path);
   }
 
@@ -125,12 +125,12 @@ export class Files {
   #locate(absolutePath: string): DiskLocation {
     const path = diskPath(absolutePath);
     if (path.startsWith('dev/fd/')) return { disk: this.#descriptorFiles, path, isReadOnly: false };
-    const [top, location] = [...this.#mounts].find(([folder]) => isWithin(path, folder)) ?? ['', this.#root];
-    return { ...location, path: diskPath(`${location.path}/${path.slice(top.length)}`) };
+    const [mountPath, location] = [...this.#mounts].find(([folder]) => isWithin(path, folder)) ?? ['', this.#root];
+    return { ...location, path: diskPath(`${location.path}/${path.slice(mountPath.length)}`) };
   }
 }
 
-function store(disk: TextDisk, path: string, text: string): void {
+function writeWithinQuota(disk: TextDisk, path: string, text: string): void {
   let totalLength = path.length + text.length;
   for (const [otherPath, content] of disk) if (otherPath !== path) totalLength += otherPath.length + content.length;
   if (totalLength > diskLengthMax || (disk.size >= filesMax && !disk.has(path)))

@@ -5,7 +5,7 @@ import { checkLength } from './errors.js';
  * limit.
  */
 export class Pipe implements AsyncIterable<string> {
-  #unread = '';
+  #buffer = '';
   #isClosed = false;
   readonly #waitingReaders: (() => void)[] = [];
 
@@ -18,7 +18,7 @@ export class Pipe implements AsyncIterable<string> {
 
   readonly write = (text: string): void => {
     if (this.#isClosed) return;
-    this.#unread = checkLength(this.#unread + text);
+    this.#buffer = checkLength(this.#buffer + text);
     for (const wake of this.#waitingReaders.splice(0)) wake();
   };
 
@@ -31,9 +31,9 @@ export class Pipe implements AsyncIterable<string> {
    * Yields at most one line at a time, so that the remaining lines stay available if a reader stops early.
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<string> {
-    while (this.#unread !== '' || !this.#isClosed) {
-      const piece = this.#unread.slice(0, this.#unread.indexOf('\n') + 1 || undefined);
-      this.#unread = this.#unread.slice(piece.length);
+    while (this.#buffer !== '' || !this.#isClosed) {
+      const piece = this.#buffer.slice(0, this.#buffer.indexOf('\n') + 1 || undefined);
+      this.#buffer = this.#buffer.slice(piece.length);
       if (piece === '') await new Promise<void>((wake) => this.#waitingReaders.push(wake));
       else yield piece;
     }

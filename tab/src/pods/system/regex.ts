@@ -61,7 +61,7 @@ export function replaceMatches(
 class Translator {
   readonly #scanner: Scanner;
   readonly #syntax: RegexSyntax;
-  #source = '';
+  #output = '';
   /** The kind of the last token. `start` is the start of the expression, a group or an alternative. */
   #previousToken: 'start' | 'anchor' | 'character' | 'group' | 'repetition' = 'start';
   #openGroups = 0;
@@ -78,12 +78,12 @@ class Translator {
     const scanner = this.#scanner;
     while (!scanner.isAtEnd) {
       const operator = scanner.take(this.#syntax.isExtended ? /[(){|+?]/y : /\\[(){|+?]/y)?.slice(-1);
-      this.#source += operator === undefined ? this.#token() : this.#translateOperator(operator);
+      this.#output += operator === undefined ? this.#translateToken() : this.#translateOperator(operator);
     }
     if (this.#openGroups > 0) throw new ProgramError('unmatched ( in a regular expression', 2);
-    if (this.#source !== '') this.#requireAlternative();
+    if (this.#output !== '') this.#requireAlternative();
     return {
-      source: this.#source,
+      source: this.#output,
       groupCount: this.#groupCount,
       hasAmbiguousGroups: this.#hasAmbiguousGroups,
     };
@@ -132,7 +132,7 @@ class Translator {
     return operator;
   }
 
-  #token(): string {
+  #translateToken(): string {
     const scanner = this.#scanner;
     const { isExtended } = this.#syntax;
     const character = scanner.next() ?? '';
@@ -141,7 +141,7 @@ class Translator {
       return this.#translateRepetition('*');
     }
     if (character === '^' || character === '$') {
-      const isAtEdge = character === '^' ? isAtStart : scanner.sees(isExtended ? /$|[|)]/y : /$|\\[|)]/y);
+      const isAtEdge = character === '^' ? isAtStart : scanner.lookingAt(isExtended ? /$|[|)]/y : /$|\\[|)]/y);
       if (isAtEdge) return this.#recordAnchor(character);
       if (isExtended) throw unsupportedError(`an unescaped ${character} in the middle`);
     }
@@ -159,7 +159,7 @@ class Translator {
 
   #translateEscape(): string {
     const { program } = this.#syntax;
-    const followsWord = this.#scanner.sees(/(?<=(?<!\\)\w\\)/y);
+    const followsWord = this.#scanner.lookingAt(/(?<=(?<!\\)\w\\)/y);
     const character = this.#scanner.next();
     if (character === undefined) throw unsupportedError('a trailing backslash');
     if (/[1-9]/.test(character)) throw unsupportedError(`the back-reference \\${character}`);
@@ -168,7 +168,7 @@ class Translator {
       const gnuClass = gnuClasses.get(character);
       if (gnuClass !== undefined) return gnuClass;
       // RE2 has only \b, which means the same as \< before a word character and as \> after one.
-      const startsWord = character === '<' && this.#scanner.sees(/\w(?![*?{]|\\[?{])/y);
+      const startsWord = character === '<' && this.#scanner.lookingAt(/\w(?![*?{]|\\[?{])/y);
       if (character === 'b' || startsWord || (character === '>' && followsWord)) return this.#recordAnchor('\\b');
     }
     if (/[\dA-Za-z<>`']/.test(character)) throw unsupportedError(`the escape \\${character}`);
@@ -177,7 +177,7 @@ class Translator {
 
   #translateBracket(): string {
     const { program } = this.#syntax;
-    if (this.#scanner.sees(/\^?:[^\]]*:\]/y)) throw unsupportedError('[:class:] outside of a bracket expression');
+    if (this.#scanner.lookingAt(/\^?:[^\]]*:\]/y)) throw unsupportedError('[:class:] outside of a bracket expression');
     const takeEscape = (scanner: Scanner) => {
       if (program === 'grep') return undefined;
       // In sed, a backslash before punctuation is a member of the set.

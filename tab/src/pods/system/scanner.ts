@@ -26,7 +26,7 @@ export class Scanner {
     return match;
   }
 
-  sees(pattern: RegExp): boolean {
+  lookingAt(pattern: RegExp): boolean {
     return this.peek(pattern) !== undefined;
   }
 

@@ -47,8 +47,8 @@ export async function fork(
   try {
     if (tasks.size >= tasksMax) throw new ProgramError(`can't fork: ${tasksMax} programs are running`, 2);
     tasks.add(task);
-    container?.work(startDelayMs);
-    return await unlessKilled(task.signal, Promise.resolve(work(task)));
+    container?.addCpuTime(startDelayMs);
+    return await rejectIfKilled(task.signal, Promise.resolve(work(task)));
   } catch (error) {
     if (!(error instanceof ProgramError)) throw error;
     task.stderr(`${name}: ${error.message}\n`);
@@ -58,7 +58,7 @@ export async function fork(
   }
 }
 
-export function unlessKilled<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
+export function rejectIfKilled<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {
     const removeAbortListener = onAbort(signal, () => reject(signal.reason));
     work.finally(removeAbortListener).then(resolve, reject);
@@ -111,7 +111,7 @@ export function runInterruptible(task: Task, work: (task: Task) => Promise<numbe
     controller.abort();
   });
   onAbort(controller.signal, removeInterruptHandler);
-  return runKillable(task, controller, interruptedCode, (child) => unlessKilled(child.signal, work(child)));
+  return runKillable(task, controller, interruptedCode, (child) => rejectIfKilled(child.signal, work(child)));
 }
 
 export function sleep({ system, signal }: Task, delayMs: number): Promise<void> {

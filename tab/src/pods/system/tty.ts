@@ -15,27 +15,27 @@ export interface Screen {
 export class Tty implements AsyncIterable<string> {
   readonly screen: Screen | undefined;
   readonly #interruptHandlers: (() => void)[] = [];
-  #unread = '';
+  #buffer = '';
   #isClosed = false;
-  #wake: (() => void) | undefined;
+  #wakeReader: (() => void) | undefined;
 
   constructor(screen?: Screen) {
     this.screen = screen;
   }
 
   get hasBufferedInput(): boolean {
-    return this.#unread !== '';
+    return this.#buffer !== '';
   }
 
   /** Throws ProgramError if the input buffer exceeds its limit. */
   write(text: string): void {
     if (this.#isClosed) return;
     if (text === controlKeys.interrupt) {
-      this.#unread = '';
+      this.#buffer = '';
       this.#interruptHandlers.at(-1)?.();
     } else {
-      this.#unread = checkLength(this.#unread + text);
-      this.#wake?.();
+      this.#buffer = checkLength(this.#buffer + text);
+      this.#wakeReader?.();
       this.dropReader();
     }
   }
@@ -46,8 +46,8 @@ export class Tty implements AsyncIterable<string> {
   }
 
   dropReader(): void {
-    if (this.#wake !== undefined) this.screen?.setReading(false);
-    this.#wake = undefined;
+    if (this.#wakeReader !== undefined) this.screen?.setReading(false);
+    this.#wakeReader = undefined;
   }
 
   /** Only the latest handler gets Ctrl+C. Returns a function that removes the handler. */
@@ -61,14 +61,14 @@ export class Tty implements AsyncIterable<string> {
   async *[Symbol.asyncIterator](): AsyncGenerator<string> {
     while (this.hasBufferedInput || !this.#isClosed) {
       if (this.hasBufferedInput) {
-        const line = this.#unread.slice(0, this.#unread.indexOf('\n') + 1 || undefined);
+        const line = this.#buffer.slice(0, this.#buffer.indexOf('\n') + 1 || undefined);
         const [piece = ''] = line.split(controlKeys.endOfInput, 1);
-        this.#unread = this.#unread.slice(piece.length || 1);
+        this.#buffer = this.#buffer.slice(piece.length || 1);
         if (piece === '') return;
         yield piece;
       } else
         await new Promise<void>((wake) => {
-          this.#wake = wake;
+          this.#wakeReader = wake;
           this.screen?.setReading(true);
         });
     }

@@ -15,14 +15,14 @@ const hasWildcards = (pattern: string): boolean => /[*?]|^[^[]*\[.*\]/s.test(pat
 const takeEscape = (scanner: Scanner): string | undefined => scanner.take(/\\./suy)?.slice(1);
 
 /** Translates `*`, `?` and `[a-z]` to RE2. A backslash makes a character literal. */
-export function wildcardSource(pattern: string, star = '.*'): string {
+export function wildcardToRegex(pattern: string, starRegex = '.*'): string {
   const scanner = new Scanner(pattern);
   let source = '';
   while (!scanner.isAtEnd) {
-    if (scanner.accept(/\*+/y)) source += star;
+    if (scanner.accept(/\*+/y)) source += starRegex;
     else if (scanner.accept(/\?/y)) source += '.';
     else if (scanner.accept(/\[/y)) source += bracketToRegex(scanner);
-    else if (scanner.sees(/\\$/y)) throw new UnsupportedError('a pattern that ends with a backslash');
+    else if (scanner.lookingAt(/\\$/y)) throw new UnsupportedError('a pattern that ends with a backslash');
     else source += escapeRegex(takeEscape(scanner) ?? scanner.next() ?? '');
   }
   return source;
@@ -35,7 +35,7 @@ function bracketToRegex(scanner: Scanner): string {
 }
 
 export function matchesWildcards(pattern: string, text: string): boolean {
-  return compileRe2(`(?s)^${wildcardSource(pattern)}$`).test(text);
+  return compileRe2(`(?s)^${wildcardToRegex(pattern)}$`).test(text);
 }
 
 /** Returns the paths that match, in sorted order. A pattern without wildcards matches nothing. */

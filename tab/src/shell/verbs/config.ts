@@ -21,12 +21,12 @@ const defineReadVerb = (
   async run(kubectl, task, { settings }) {
     const text = work(new Kubeconfig(task), kubectl);
     if (text !== undefined) kubectl.print(text);
-    const saved = new Kubeconfig(task);
-    settings.namespace = String(saved.entries('context').get(saved.currentContext)?.namespace || 'default');
+    const savedConfig = new Kubeconfig(task);
+    settings.namespace = String(savedConfig.entries('context').get(savedConfig.currentContext)?.namespace || 'default');
   },
 });
 
-const writeVerb: typeof defineReadVerb = (name, usage, flags, work) =>
+const defineWriteVerb: typeof defineReadVerb = (name, usage, flags, work) =>
   defineReadVerb(name, usage, flags, (config, kubectl) => {
     const text = work(config, kubectl);
     config.save();
@@ -97,12 +97,12 @@ export const configVerbs: readonly TabVerb[] = [
   ...(['cluster', 'user'] as const).map((section) =>
     defineReadVerb(`get-${section}s`, '', [], (config) => ['NAME', ...config.entries(section).keys()].join('\n')),
   ),
-  writeVerb('use-context|use', 'NAME', [], (config, kubectl) => {
+  defineWriteVerb('use-context|use', 'NAME', [], (config, kubectl) => {
     requireEntry(config, 'context', kubectl.newName());
     config.fields['current-context'] = kubectl.newName();
     return `Switched to context "${config.currentContext}".`;
   }),
-  writeVerb(
+  defineWriteVerb(
     'set-context',
     '(NAME | --current) [--namespace=NAME]',
     ['--current', '--cluster=NAME', '--user=NAME'],
@@ -113,11 +113,11 @@ export const configVerbs: readonly TabVerb[] = [
       return `Context "${name}" ${outcome}.`;
     },
   ),
-  writeVerb('set-cluster', 'NAME --server=URL', ['--certificate-authority=FILE'], (config, kubectl) => {
+  defineWriteVerb('set-cluster', 'NAME --server=URL', ['--certificate-authority=FILE'], (config, kubectl) => {
     mergeFlagsIntoEntry(config, 'cluster', kubectl.newName(), kubectl);
     return `Cluster "${kubectl.newName()}" set.`;
   }),
-  writeVerb(
+  defineWriteVerb(
     'set-credentials',
     'NAME',
     ['--token=TOKEN', '--username=NAME', '--password=TEXT', '--client-certificate=FILE', '--client-key=FILE'],
@@ -126,7 +126,7 @@ export const configVerbs: readonly TabVerb[] = [
       return `User "${kubectl.newName()}" set.`;
     },
   ),
-  writeVerb('rename-context', 'NAME NEW_NAME', [], (config, kubectl) => {
+  defineWriteVerb('rename-context', 'NAME NEW_NAME', [], (config, kubectl) => {
     const [oldName = '', name] = kubectl.args.positionals;
     if (name === undefined || config.entries('context').has(name))
       throw kubectl.usageError('NEW_NAME is required, and must not be an existing context');
@@ -135,7 +135,7 @@ export const configVerbs: readonly TabVerb[] = [
     if (config.currentContext === oldName) config.fields['current-context'] = name;
     return `Context "${oldName}" renamed to "${name}".`;
   }),
-  writeVerb('unset', 'users.NAME | contexts.NAME[.FIELD] | current-context', [], (config, kubectl) => {
+  defineWriteVerb('unset', 'users.NAME | contexts.NAME[.FIELD] | current-context', [], (config, kubectl) => {
     const [topLevelKey = '', name, field] = kubectl.newName().split('.');
     const section = sections.find((candidate) => `${candidate}s` === topLevelKey);
     if (section && name)
@@ -148,7 +148,7 @@ export const configVerbs: readonly TabVerb[] = [
     return `Property "${kubectl.newName()}" unset.`;
   }),
   ...sections.map((section) =>
-    writeVerb(`delete-${section}`, 'NAME', [], (config, kubectl) => {
+    defineWriteVerb(`delete-${section}`, 'NAME', [], (config, kubectl) => {
       requireEntry(config, section, kubectl.newName());
       config.set(section, kubectl.newName(), undefined);
       return `deleted ${section} ${kubectl.newName()} from ${config.path}`;

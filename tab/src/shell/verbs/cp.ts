@@ -14,10 +14,10 @@ function parseLocation({ args, namespace: currentNamespace }: KubectlSession, ta
     pod === undefined ? [] : ['kubectl', 'exec', '-i', pod, ...args.givenFlags, `--namespace=${namespace}`, '--'];
   const run = async (command: readonly string[], input = '') => {
     const output = { stdout: '', stderr: '' };
-    const writer = (name: keyof typeof output) => (text: string) => {
+    const createWriter = (name: keyof typeof output) => (text: string) => {
       output[name] = checkLength(output[name] + text);
     };
-    const streams = { stdin: Pipe.of(input), stdout: writer('stdout'), stderr: writer('stderr') };
+    const streams = { stdin: Pipe.of(input), stdout: createWriter('stdout'), stderr: createWriter('stderr') };
     if ((await runProgram({ ...task, ...streams }, [...execPrefix, ...command])) === 0) return output.stdout;
     throw new KubectlError(output.stderr.trimEnd().replace(/^find: /m, ''), { prefix: '' });
   };
@@ -33,18 +33,18 @@ export const cp: TabVerb = {
   usage: '(PATH [NAMESPACE/]POD:PATH | [NAMESPACE/]POD:PATH PATH)',
   flags: ['-c, --container=NAME'],
   async run(kubectl, task) {
-    const [source, to, extraLocation] = kubectl.args.positionals.map((word) => parseLocation(kubectl, task, word));
-    if (!source?.path || !to?.path || extraLocation) throw new KubectlError('source and destination are required');
-    if (source.isLocal === to.isLocal)
+    const [source, target, extraLocation] = kubectl.args.positionals.map((word) => parseLocation(kubectl, task, word));
+    if (!source?.path || !target?.path || extraLocation) throw new KubectlError('source and destination are required');
+    if (source.isLocal === target.isLocal)
       throw new KubectlError(
         `one of src or dest must be a ${source.isLocal ? 'remote' : 'local'} file specification`,
       );
     const files = (await source.run(['find', source.path, '-type', 'f'])).split('\n').filter(Boolean);
-    const isTargetFolder = (await to.run(['sh', '-c', 'test ! -d "$0" || echo yes', to.path])) !== '';
+    const isTargetFolder = (await target.run(['sh', '-c', 'test ! -d "$0" || echo yes', target.path])) !== '';
     const appendsSourceName = isTargetFolder && (source.isLocal || files[0] === source.path);
-    const destination = appendsSourceName ? `${to.path}/${source.path.split('/').at(-1)}` : to.path;
+    const destination = appendsSourceName ? `${target.path}/${source.path.split('/').at(-1)}` : target.path;
     for (const file of files)
-      await to.run(
+      await target.run(
         ['sh', '-c', 'cat > "$0"', `${destination}/${file.slice(source.path.length)}`],
         await source.run(['cat', file]),
       );

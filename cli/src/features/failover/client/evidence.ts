@@ -35,8 +35,8 @@ export async function findService(
   const candidates = items.filter((item) =>
     name === undefined ? selectsPod(item) : item.metadata.name === name,
   );
-  const withClusterIp = candidates.filter(({ spec }) => spec?.clusterIP !== 'None');
-  const [service, secondService] = withClusterIp.length > 0 ? withClusterIp : candidates;
+  const clusterIpServices = candidates.filter(({ spec }) => spec?.clusterIP !== 'None');
+  const [service, secondService] = clusterIpServices.length > 0 ? clusterIpServices : candidates;
   if (service === undefined || secondService !== undefined) return undefined;
   const ports = service.spec?.ports ?? [];
   const chosenPort =
@@ -93,35 +93,35 @@ export class EvidenceFeed {
   readonly #operations: readonly Operation[];
   readonly #target: ServicePort;
   readonly #timer: Timer;
-  readonly #serialize = createSerialQueue();
-  #sentToMs: number;
+  readonly #enqueue = createSerialQueue();
+  #sentUntilMs: number;
   #isSending = false;
 
   constructor(session: Session, operations: readonly Operation[], target: ServicePort, sinceMs: number) {
     this.#session = session;
     this.#operations = operations;
     this.#target = target;
-    this.#sentToMs = sinceMs;
+    this.#sentUntilMs = sinceMs;
     this.#timer = session.host.world.timers.setInterval(() => {
-      if (!this.#isSending) void this.#serialize(() => this.#send(0));
+      if (!this.#isSending) void this.#enqueue(() => this.#send(0));
     }, periodMs);
   }
 
   /** Sends the remaining observations. Returns the reason if that failed. */
   close(endMs = 0): Promise<string | undefined> {
     this.#timer.cancel();
-    return this.#serialize(() => this.#send(endMs));
+    return this.#enqueue(() => this.#send(endMs));
   }
 
   async #send(endMs: number): Promise<string | undefined> {
     const toMs = Math.max(endMs, this.#operations.at(-1)?.timeMs ?? 0);
-    const unsent = summarizeOperations(this.#operations, { fromMs: this.#sentToMs, toMs }, this.#target);
+    const unsentObservations = summarizeOperations(this.#operations, { fromMs: this.#sentUntilMs, toMs }, this.#target);
     this.#isSending = true;
     try {
-      while (unsent.length > 0) {
-        const observations = unsent.splice(0, observationsPerCallMax);
+      while (unsentObservations.length > 0) {
+        const observations = unsentObservations.splice(0, observationsPerCallMax);
         await callChaos(this.#session.engine, liveMethods.observe, { observations });
-        this.#sentToMs = observations.at(-1)?.toMs ?? toMs;
+        this.#sentUntilMs = observations.at(-1)?.toMs ?? toMs;
       }
       return undefined;
     } catch (error) {

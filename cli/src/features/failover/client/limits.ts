@@ -54,7 +54,7 @@ export function effectiveLimits(metrics: ClientMetrics | null, limits: Limits): 
 }
 
 /** Describes each limit that the metrics do not meet. */
-export function unmetLimits(metrics: ClientMetrics, limits: Limits): string[] {
+export function describeUnmetLimits(metrics: ClientMetrics, limits: Limits): string[] {
   return limitNames.flatMap((name) => {
     const { label, read, format, missingReason } = limitedMetrics[name];
     const limit = limits[name];

@@ -28,7 +28,7 @@ export class ClientLog {
   /** The values of the writes that the client reported as ok. */
   readonly acknowledgedValues = new Set<string>();
   /** The values of failed and indeterminate writes, by their outcome. */
-  readonly unacknowledged = { fail: new Set<string>(), unknown: new Set<string>() };
+  readonly unacknowledgedValues = { fail: new Set<string>(), unknown: new Set<string>() };
   /** Operations with an unknown outcome and without `write=`. Each may have written any value. */
   unnamedWrites = 0;
   /** The last read of all values that followed the last acknowledged write. */
@@ -77,11 +77,11 @@ export class ClientLog {
     const line = this.#partialLine.trimEnd();
     this.#partialLine = '';
     if (line === '') return;
-    const visible = line.replace(invisiblePattern, '').trimEnd();
-    const [time = '', marker, verb, ...words] = visible.split(/\s+/);
-    this.lines.push(marker === 'kubelab' ? visible : line);
+    const visibleText = line.replace(invisiblePattern, '').trimEnd();
+    const [time = '', marker, verb, ...words] = visibleText.split(/\s+/);
+    this.lines.push(marker === 'kubelab' ? visibleText : line);
     if (marker !== 'kubelab') {
-      if (this.operations.length > 0 && errorMentionPattern.test(visible))
+      if (this.operations.length > 0 && errorMentionPattern.test(visibleText))
         this.#strayErrorLine ??= this.lines.length;
       return;
     }
@@ -108,7 +108,7 @@ export class ClientLog {
     this.operations.push({ timeMs, outcome, latencyMs, message });
     const writtenValue = fieldOf('write=');
     if (outcome !== 'ok') {
-      if (writtenValue !== undefined) this.unacknowledged[outcome].add(writtenValue);
+      if (writtenValue !== undefined) this.unacknowledgedValues[outcome].add(writtenValue);
       else if (outcome === 'unknown') this.unnamedWrites += 1;
       return;
     }

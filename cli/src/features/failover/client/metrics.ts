@@ -111,7 +111,7 @@ type ReadMetrics = Pick<
  * because it may come from a primary whose data is discarded later.
  */
 function compareReadWithWrites(log: ClientLog, healedAtMs: number): ReadMetrics {
-  const { acknowledgedValues, unacknowledged, unnamedWrites, readBack } = log;
+  const { acknowledgedValues, unacknowledgedValues, unnamedWrites, readBack } = log;
   if (acknowledgedValues.size === 0 || readBack === undefined || readBack.startedAtMs < healedAtMs)
     return {
       lostWrites: null,
@@ -121,16 +121,16 @@ function compareReadWithWrites(log: ClientLog, healedAtMs: number): ReadMetrics 
       unwrittenValues: null,
     };
   const missingValues = [...acknowledgedValues].filter((value) => !readBack.values.has(value));
-  const unexpected = [...readBack.values].filter(
-    (value) => !acknowledgedValues.has(value) && !unacknowledged.unknown.has(value),
+  const unexpectedValues = [...readBack.values].filter(
+    (value) => !acknowledgedValues.has(value) && !unacknowledgedValues.unknown.has(value),
   );
-  const refusedValues = unexpected.filter((value) => unacknowledged.fail.has(value)).length;
+  const refusedValues = unexpectedValues.filter((value) => unacknowledgedValues.fail.has(value)).length;
   return {
     lostWrites: missingValues.length,
     lostValues: missingValues.slice(0, examplesMax),
     duplicateValues: readBack.duplicateCount,
     refusedValues,
-    unwrittenValues: Math.max(0, unexpected.length - refusedValues - unnamedWrites),
+    unwrittenValues: Math.max(0, unexpectedValues.length - refusedValues - unnamedWrites),
   };
 }
 
@@ -152,7 +152,7 @@ function mostCommonErrors(errors: readonly Operation[]): ClientMetrics['errors']
     .slice(0, examplesMax);
 }
 
-export function timelineOf(operations: readonly Operation[], endMs: number): Bucket[] {
+export function buildTimeline(operations: readonly Operation[], endMs: number): Bucket[] {
   const startMs = operations[0]?.timeMs;
   if (startMs === undefined) return [];
   const spanMs = Math.max(endMs, operations.at(-1)?.timeMs ?? endMs) - startMs + 1;

@@ -14,7 +14,7 @@ const numericLinePattern = /^kubelab ok( (write|ms)=[\d.]+){0,2}$/;
 /**
  * Splits a long `kubelab read` line at whitespace, because the redactor discards any text longer than 16 KiB.
  */
-const valueChunks = /\S.{0,8000}\S*/gs;
+const valueChunkPattern = /\S.{0,8000}\S*/gs;
 
 export type Redact = (text: string) => string;
 
@@ -36,7 +36,7 @@ export async function createRedactor(api: Client, pod: Pod): Promise<Redact> {
 export function redactLines(lines: readonly string[], redact: Redact): string[] {
   return lines.map((line) =>
     line.replace(/(?<= ).*/s, (text) =>
-      text.startsWith('kubelab read ') ? text.replace(valueChunks, (chunk) => redact(chunk)) : redact(text),
+      text.startsWith('kubelab read ') ? text.replace(valueChunkPattern, (chunk) => redact(chunk)) : redact(text),
     ),
   );
 }
@@ -51,9 +51,9 @@ export function excerptOf(lines: readonly string[]): string[] {
     .filter((line) => !/^\S+ kubelab (ok( (write|ms)=\S+){0,2}$|read\b)/.test(line))
     .filter((line, index, retainedLines) => withoutVaryingParts(line) !== withoutVaryingParts(retainedLines[index + 1]))
     .slice(-excerptLinesMax)
-    .map(shorten);
+    .map(truncateLine);
 }
 
-export function shorten(text: string): string {
+export function truncateLine(text: string): string {
   return text.length > lineLengthMax ? `${text.slice(0, lineLengthMax)}...` : text;
 }

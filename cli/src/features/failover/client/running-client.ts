@@ -10,7 +10,7 @@ import {
   retryWhileUnavailable,
   type Session,
   TestFailure,
-  uninterruptible,
+  withoutInterrupts,
 } from '../session.js';
 import { ClientLog } from './log.js';
 import { healthyMs, isHealthy } from './metrics.js';
@@ -18,7 +18,7 @@ import { buildClientPod, createClientPod } from './pod.js';
 
 /** The exit codes after SIGKILL, and after a SIGTERM without a handler. */
 const sigkillExitCode = 137;
-const terminatedCode = 143;
+const sigtermExitCode = 143;
 
 /**
  * Runs the client pod that generates traffic during one failover test case, and follows its log. Always call
@@ -32,7 +32,7 @@ export class RunningClient {
   endedAtMs: number | undefined;
   readonly #session: Session;
   readonly #spec: ClientSpec;
-  readonly #unfollow = new AbortController();
+  readonly #followAbort = new AbortController();
   #logFollower: Promise<void> | undefined;
 
   constructor(session: Session, spec: ClientSpec, node: string) {
@@ -124,7 +124,7 @@ export class RunningClient {
     if (isOverdue) throw new TestFailure('the client hung: it did not exit after runsFor');
     if (sendsSigterm && exitCode === sigkillExitCode)
       throw new TestFailure('the client hung or ignored SIGTERM, and was killed');
-    if (sendsSigterm && exitCode === terminatedCode)
+    if (sendsSigterm && exitCode === sigtermExitCode)
       throw new TestFailure('the client exited with code 143; it must handle SIGTERM and exit with 0');
     if (wasRunning && exitCode !== 0) throw new TestFailure(`the client exited with code ${exitCode}`);
     if (this.log.defect !== undefined) throw new TestFailure(this.log.defect);
@@ -132,9 +132,9 @@ export class RunningClient {
   }
 
   async remove(): Promise<void> {
-    this.#unfollow.abort();
+    this.#followAbort.abort();
     await this.#logFollower;
-    await retryWhileUnavailable(uninterruptible(this.#session), async () => {
+    await retryWhileUnavailable(withoutInterrupts(this.#session), async () => {
       await this.#pods.delete(this.pod.metadata, { gracePeriodSeconds: 0 }).catch(ignoreNotFound);
       await this.#session.api.for(configMapKind).delete(this.pod.metadata).catch(ignoreNotFound);
     });
@@ -170,7 +170,7 @@ export class RunningClient {
   }
 
   async #followLog(): Promise<void> {
-    const { signal } = this.#unfollow;
+    const { signal } = this.#followAbort;
     while (!signal.aborted && !this.log.isFull) {
       try {
         await this.#readLog({ follow: true, signal });
@@ -183,7 +183,7 @@ export class RunningClient {
   }
 
   async #finishLog(): Promise<void> {
-    this.#unfollow.abort();
+    this.#followAbort.abort();
     await this.#logFollower;
     const problem = await pollUntilClear(this.#session, () =>
       this.#readLog({ follow: false, signal: this.#session.signal }),

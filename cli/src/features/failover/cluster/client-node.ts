@@ -7,7 +7,7 @@ import { clientKey } from '../contract.js';
 import { retryWhileUnavailable, type Session } from '../session.js';
 import { hostnameLabel, normalizedCopy, podTemplateOf } from './placement.js';
 
-const taint = { key: clientKey, value: 'true', effect: 'NoSchedule' } as const;
+const clientTaint = { key: clientKey, value: 'true', effect: 'NoSchedule' } as const;
 
 export const clientNode = { labels: { [clientKey]: 'true' }, taints: [`${clientKey}=true:NoSchedule`] };
 
@@ -32,7 +32,7 @@ export async function hideFromTopology(session: Session): Promise<void> {
 export function excludeClientNode(object: KubeObject): KubeObject {
   const copy = normalizedCopy(object);
   const spec = podTemplateOf(copy)?.spec;
-  if (!spec?.tolerations?.some((toleration) => !toleration.key && tolerates(toleration, taint)))
+  if (!spec?.tolerations?.some((toleration) => !toleration.key && tolerates(toleration, clientTaint)))
     return object;
   spec.affinity ??= {};
   spec.affinity.nodeAffinity ??= {};

@@ -26,9 +26,9 @@ export function withOverrides(test: FailoverTest, overrides: ClusterConfig): Fai
  * Turns on strict mode, plans worker nodes that fit the application, and adds a dedicated node for the test's
  * client pod.
  */
-export function strictConfig(test: FailoverTest, machine: Machine): ClusterConfig {
+export function buildStrictConfig(test: FailoverTest, machine: Machine): ClusterConfig {
   const config = test.cluster;
-  const requestedNodes = config.nodes ?? planNodes(podGroupsOf(test.objects), machine, workersMin(test));
+  const requestedNodes = config.nodes ?? planNodes(podGroupsOf(test.objects), machine, minimumWorkerCount(test));
   const nodes = typeof requestedNodes === 'number' ? Array(requestedNodes).fill({}) : listOf(requestedNodes);
   if (test.client === undefined || nodes.some((node) => valueAt(node, 'labels', clientKey) !== undefined))
     return { ...config, strict: true, nodes };
@@ -39,7 +39,7 @@ export function strictConfig(test: FailoverTest, machine: Machine): ClusterConfi
   return { ...config, strict: true, nodes: [...nodes, clientNode] };
 }
 
-function workersMin({ objects, cases }: FailoverTest): number {
+function minimumWorkerCount({ objects, cases }: FailoverTest): number {
   // An operator's pods are unknown before it runs. Assume three replicas and a spare.
   if (objects.some(({ kind }) => kind === 'CustomResourceDefinition')) return 4;
   // Custom scenario steps may refer by name to any of the default test cluster's three nodes.

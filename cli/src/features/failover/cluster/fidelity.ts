@@ -21,7 +21,7 @@ const strictKinds = [
 
 type Component = Pick<ComponentStatus, 'name' | 'kind' | 'state' | 'strict' | 'proxyMode'>;
 
-const withStrictSetting = (components: readonly Component[]): Component[] =>
+const filterStrictKinds = (components: readonly Component[]): Component[] =>
   components.filter(({ kind }) => strictKinds.includes(kind));
 
 /**
@@ -29,12 +29,12 @@ const withStrictSetting = (components: readonly Component[]): Component[] =>
  * has not reported its settings yet, so that the caller can retry.
  */
 export function requireStrict(components: readonly Component[], restartCommand: string): string | undefined {
-  const unconfirmedComponents = withStrictSetting(components).filter(({ strict }) => !strict);
+  const unconfirmedComponents = filterStrictKinds(components).filter(({ strict }) => !strict);
   const joinNames = (list: readonly Component[]) => list.map(({ name }) => name).join(', ');
   const lenientComponents = unconfirmedComponents.filter(({ state }) => state === 'running');
   if (lenientComponents.length === 0) return unconfirmedComponents.length === 0 ? undefined : `no response from ${joinNames(unconfirmedComponents)}`;
-  const which = components.some(({ strict }) => strict) ? ` (not strict: ${joinNames(lenientComponents)})` : '';
-  throw new UsageError(`a strict test needs a strict cluster${which}. Run: ${restartCommand}`);
+  const detail = components.some(({ strict }) => strict) ? ` (not strict: ${joinNames(lenientComponents)})` : '';
+  throw new UsageError(`a strict test needs a strict cluster${detail}. Run: ${restartCommand}`);
 }
 
 /**
@@ -48,7 +48,7 @@ export function hasShortTolerations({ spec }: Pod): boolean {
 
 /** Returns the report's note about what can make a result better than on Kubernetes. */
 export function describeDifferences(components: readonly Component[], { containers = false }): string {
-  const runningComponents = withStrictSetting(components).filter(({ state }) => state === 'running');
+  const runningComponents = filterStrictKinds(components).filter(({ state }) => state === 'running');
   const isStrict = runningComponents.length > 0 && runningComponents.every(({ strict }) => strict);
   const isUserspace = components.some(({ proxyMode }) => proxyMode === 'userspace');
   const differences = [

@@ -48,7 +48,7 @@ export function planNodes(
   const nodeCount = Math.max(nodesMin, candidates.findLastIndex((node) => node.groups.length > 0) + 1);
   const capacity = capacityFor(groups, machine);
   return candidates.slice(0, nodeCount).map((node, index) => {
-    for (const [key, value] of topologyLabelsOf(groups, index)) tryLabels(node, { [key]: value }, node.groups);
+    for (const [key, value] of topologyLabelsOf(groups, index)) tryAddLabels(node, { [key]: value }, node.groups);
     return { labels: node.labels, ...capacity };
   });
 }
@@ -67,7 +67,7 @@ function assignGroup(group: PodGroup, neededCount: number, nodes: readonly Plann
     if (assignedCount >= targetCount) return;
     const fits = terms.some((term) => {
       const labels = Object.fromEntries(term.flatMap((requirement) => labelSatisfying(requirement, assignedCount)));
-      return tryLabels(node, { ...labels, ...spec.nodeSelector }, [...node.groups, group]);
+      return tryAddLabels(node, { ...labels, ...spec.nodeSelector }, [...node.groups, group]);
     });
     if (!fits) continue;
     node.groups.push(group);
@@ -84,7 +84,7 @@ function labelSatisfying({ key, operator, values }: NodeSelectorRequirement, ind
 }
 
 /** Adds the labels that the node does not have yet, if the node is then eligible for all groups. */
-function tryLabels(node: PlannedNode, wantedLabels: Labels, groups: readonly PodGroup[]): boolean {
+function tryAddLabels(node: PlannedNode, wantedLabels: Labels, groups: readonly PodGroup[]): boolean {
   const addedLabels = Object.entries(wantedLabels).filter(([key]) => !Object.hasOwn(node.builtInLabels, key));
   const labels = { ...Object.fromEntries(addedLabels), ...node.labels };
   const metadata = { name: node.name, labels: { ...labels, ...node.builtInLabels } };
@@ -108,9 +108,9 @@ function isEligible(node: Node, spec: PodSpec): boolean {
 function topologyLabelsOf(groups: readonly PodGroup[], index: number): Map<string, string> {
   const keys = groups.map(({ spec }) => topologyKeysOf(spec));
   const domains = new Map<string, string>();
-  for (const use of ['preferred', 'together', 'apart'] as const) {
-    for (const key of keys.flatMap((groupKeys) => groupKeys[use]))
-      domains.set(key, domainName(use === 'together' ? 0 : index));
+  for (const keyRole of ['preferred', 'together', 'apart'] as const) {
+    for (const key of keys.flatMap((groupKeys) => groupKeys[keyRole]))
+      domains.set(key, domainName(keyRole === 'together' ? 0 : index));
   }
   return domains;
 }
@@ -125,16 +125,16 @@ function capacityFor(
   groups: readonly PodGroup[],
   machine: Machine,
 ): Pick<NodeSettingsInput, 'cpu' | 'memory'> {
-  const total = (resource: string) =>
+  const sumRequests = (resource: string) =>
     groups.reduce((sum, { spec, replicas }) => {
       // A missing request defaults to the limit.
-      const amounts = (['requests', 'limits'] as const).map((which) =>
-        quantityValue(podResources(spec, which)[resource] ?? '0'),
+      const amounts = (['requests', 'limits'] as const).map((field) =>
+        quantityValue(podResources(spec, field)[resource] ?? '0'),
       );
       return sum + Math.max(...amounts) * (replicas + 1);
     }, 0);
   return {
-    ...(total('cpu') > machine.cpus && { cpu: String(Math.ceil(total('cpu'))) }),
-    ...(total('memory') > machine.memoryBytes && { memory: `${Math.ceil(total('memory') / 2 ** 30)}Gi` }),
+    ...(sumRequests('cpu') > machine.cpus && { cpu: String(Math.ceil(sumRequests('cpu'))) }),
+    ...(sumRequests('memory') > machine.memoryBytes && { memory: `${Math.ceil(sumRequests('memory') / 2 ** 30)}Gi` }),
   };
 }

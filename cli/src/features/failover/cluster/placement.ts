@@ -68,13 +68,13 @@ export function countNeededNodes(group: PodGroup, allGroups: readonly PodGroup[]
   const { kind, replicas, spec } = group;
   const isExclusive = kind === 'StatefulSet' || cannotShareNode(group, group);
   // A cordoned node still counts as an empty domain, so each other domain can hold only maxSkew pods.
-  const spread = requiredSpread(spec).map(({ maxSkew, minDomains }) =>
+  const spreadNodeCounts = requiredSpread(spec).map(({ maxSkew, minDomains }) =>
     Math.max(Math.ceil(replicas / (maxSkew || 1)), (minDomains ?? 1) - 1),
   );
   const blockedNodeCount = allGroups
     .filter((other) => other !== group && cannotShareNode(group, other))
     .reduce((sum, other) => sum + other.replicas, 0);
-  return Math.max(isExclusive ? replicas : Math.min(replicas, 2), ...spread) + blockedNodeCount + 1;
+  return Math.max(isExclusive ? replicas : Math.min(replicas, 2), ...spreadNodeCounts) + blockedNodeCount + 1;
 }
 
 /** Returns the topology keys by which the pods must be apart, must be together, or have a preference. */

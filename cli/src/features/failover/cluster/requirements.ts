@@ -127,12 +127,12 @@ function requiredFeatures(fault: Fault): Feature[] {
     ['powerOff', 'isolate'].includes(fault.kind) || (fault.kind === 'partition' && hasField('wholeNode'));
   if (!isBetweenPods) return isolatesNodes ? ['CONFIG_NF_TABLES_INET'] : [];
   const lossRate = Number(valueAt(fault, 'lossRate') ?? 0);
-  const uses: [Feature, boolean][] = [
+  const featureUsage: [Feature, boolean][] = [
     ['CONFIG_NF_TABLES_INET', true],
     ['CONFIG_NFT_CT', fault.kind === 'podPartition' && hasField('oneWay')],
     ['CONFIG_NFT_NUMGEN', lossRate > 0 && lossRate < 1],
     ['CONFIG_NFT_REJECT_INET', hasField('reset')],
     ['CONFIG_NFT_FWD_NETDEV', ['delayMs', 'jitterMs', 'bandwidthBytesPerSecond'].some(hasField)],
   ];
-  return uses.flatMap(([feature, isUsed]) => (isUsed ? feature : []));
+  return featureUsage.flatMap(([feature, isUsed]) => (isUsed ? feature : []));
 }

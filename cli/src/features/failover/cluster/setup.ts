@@ -11,7 +11,7 @@ import {
   pollUntilClear,
   retryWhileUnavailable,
   type Session,
-  uninterruptible,
+  withoutInterrupts,
 } from '../session.js';
 import { excludeClientNode, hideFromTopology } from './client-node.js';
 import { describeDifferences, hasShortTolerations, requireStrict } from './fidelity.js';
@@ -58,7 +58,7 @@ export class ClusterSetup {
     const restartCommand = cluster.containers
       ? 'KUBELAB_STRICT=true docker compose up --detach --wait'
       : `${kubelabCommand} down && ${kubelabCommand} up --strict --detach`;
-    const supervisor = connectSupervisor(host.wireContext('kubelab'), cluster, tls);
+    const supervisor = connectSupervisor(host.createWireContext('kubelab'), cluster, tls);
     let components: readonly ComponentStatus[] = [];
     const checkStrict = async () => {
       try {
@@ -105,7 +105,7 @@ export class ClusterSetup {
 
   /** Restores the cluster's StorageClasses. Returns an error message if that fails. */
   restore(): Promise<string | undefined> {
-    return pollUntilClear(uninterruptible(this.#session), async () => {
+    return pollUntilClear(withoutInterrupts(this.#session), async () => {
       for (const [name, originalClass] of this.#originalClasses) await this.#replaceClass(name, originalClass);
       return undefined;
     });
@@ -130,13 +130,13 @@ export class ClusterSetup {
     for (const kind of storageKinds) {
       await retryWhileUnavailable(this.#session, async () => {
         const { items } = await api.for(kind).list();
-        const type = { apiVersion: [kind.group, kind.version].filter(Boolean).join('/'), kind: kind.kind };
+        const typeMeta = { apiVersion: [kind.group, kind.version].filter(Boolean).join('/'), kind: kind.kind };
         existingObjects.push(
-          ...items.filter(({ spec }) => !valueAt(spec, 'claimRef')).map((item) => ({ ...item, ...type })),
+          ...items.filter(({ spec }) => !valueAt(spec, 'claimRef')).map((item) => ({ ...item, ...typeMeta })),
         );
       });
     }
-    const { classes, missingClasses, shared } = planStorage(test, existingObjects, !containers);
+    const { classes, missingClasses, sharedClasses } = planStorage(test, existingObjects, !containers);
     for (const storageClass of classes) {
       const { name } = storageClass.metadata;
       this.#originalClasses.set(
@@ -146,7 +146,7 @@ export class ClusterSetup {
       await retryWhileUnavailable(this.#session, () => this.#replaceClass(name, storageClass));
       progress(`created StorageClass ${name} with the provisioner ${storageClass.provisioner}`);
     }
-    for (const name of containers ? shared : [])
+    for (const name of containers ? sharedClasses : [])
       warn(`In Compose, pods that share a PVC of StorageClass ${name} have to run on the same node.`);
     if (missingClasses.length === 0) return;
     const mapping = missingClasses.map((name) => `${name}: disk`).join(', ');

@@ -28,7 +28,7 @@ export interface StoragePlan {
   /** Classes that PVCs refer to, but that neither the manifests nor the cluster define. */
   readonly missingClasses: readonly string[];
   /** Classes used by ReadWriteMany or ReadOnlyMany PVCs, which kubelab's single-node disks cannot serve. */
-  readonly shared: readonly string[];
+  readonly sharedClasses: readonly string[];
 }
 
 export const isStorageClass = (object: KubeObject): object is KubeObject & StorageClass =>
@@ -57,7 +57,7 @@ export function planStorage(
     ...(objects.some((object) => builtInKind(object) === undefined) ? [defaultName] : []),
   ]);
   const missingClasses: string[] = [];
-  const shared: string[] = [];
+  const sharedClasses: string[] = [];
   for (const name of classNames) {
     if (name === '' || typeByClass.has(name) || hasStaticVolume(name, allObjects)) continue;
     const hasThisName = ({ metadata }: KubeObject) => metadata.name === name;
@@ -70,7 +70,7 @@ export function planStorage(
     // `standard` is node-local in kubelab, but a disk in the clouds that use this name.
     if (definition ? canProvision(definition, allObjects) : existsInCluster && name !== 'standard') continue;
     const isShared = claims.some((claim) => claim.isShared && (claim.className ?? defaultName) === name);
-    if (isShared) shared.push(name);
+    if (isShared) sharedClasses.push(name);
     typeByClass.set(
       name,
       isShared || nodeLocalProvisioners.test(definition?.provisioner ?? '') ? 'local' : 'disk',
@@ -79,10 +79,10 @@ export function planStorage(
   return {
     classes: [...typeByClass].map(([name, type]) => ({
       ...buildStorageClass(name, type, name === defaultName),
-      ...(nodesShareFiles && shared.includes(name) && { parameters: { shared: 'true' } }),
+      ...(nodesShareFiles && sharedClasses.includes(name) && { parameters: { shared: 'true' } }),
     })),
     missingClasses,
-    shared,
+    sharedClasses,
   };
 }
 

@@ -1,6 +1,6 @@
 import { humanDuration } from '@kubelab/chaos';
 import { pluralize } from '@kubelab/history-service/diagnosis';
-import { shorten } from '../client/output.js';
+import { truncateLine } from '../client/output.js';
 import type { CaseResult } from '../contract.js';
 import type { Evidence, WorkloadRecord } from '../evidence/contract.js';
 import { isUnplannedFailure } from '../rules/judge.js';
@@ -8,11 +8,11 @@ import type { Cause } from './contract.js';
 import { type Attempt, type Finding, type Row, buildRow } from './row.js';
 import { detectBlockedDrain, detectBlockedReplacement, detectBlockedRollout } from './rules/blocked.js';
 import { detectApiDependency, detectHungClient, detectPersistentErrors } from './rules/callers.js';
-import { detectExitingContainer, detectProbeKill, stuckContainer } from './rules/containers.js';
+import { detectExitingContainer, detectProbeKill, detectStuckContainer } from './rules/containers.js';
 import { detectAppliedFailedWrites, detectLostWrites } from './rules/data.js';
-import { detectPartialOutage, totalOutage, unreadyBystanders } from './rules/outages.js';
+import { detectPartialOutage, detectTotalOutage, detectUnreadyBystanders } from './rules/outages.js';
 import { downgradeTimeoutFindings, detectOverload, unlessOverloaded } from './rules/overload.js';
-import { detectFrozenEndpoint, detectPrematureEndpoint, unreadyEndpoint } from './rules/readiness.js';
+import { detectFrozenEndpoint, detectPrematureEndpoint, detectUnreadyEndpoint } from './rules/readiness.js';
 import { detectAbruptShutdown, detectEarlySidecar, detectLingeringConnections } from './rules/shutdown.js';
 import { dependenciesOf } from './timeline.js';
 
@@ -24,16 +24,16 @@ function perWorkload(...rules: ((row: Row, workload: WorkloadRecord) => Finding[
 
 /**
  * The rules, ordered from the most direct evidence to the weakest. Each rule sees only the errors that
- * earlier rules have not explained. `weigh` decides between the findings of one rule.
+ * earlier rules have not explained. `resolveConflicts` decides between the findings of one rule.
  */
 const causeRules: readonly Rule[] = [
   detectLostWrites,
   detectAppliedFailedWrites,
   perWorkload(detectBlockedDrain, detectBlockedRollout, detectBlockedReplacement),
-  perWorkload(detectProbeKill, detectExitingContainer, stuckContainer),
-  perWorkload(unreadyBystanders),
-  perWorkload(totalOutage),
-  perWorkload(unreadyEndpoint),
+  perWorkload(detectProbeKill, detectExitingContainer, detectStuckContainer),
+  perWorkload(detectUnreadyBystanders),
+  perWorkload(detectTotalOutage),
+  perWorkload(detectUnreadyEndpoint),
   detectHungClient,
   perWorkload(detectFrozenEndpoint),
   unlessOverloaded(perWorkload(detectAbruptShutdown, detectPrematureEndpoint)),
@@ -57,7 +57,7 @@ export function diagnose(result: CaseResult, lines: readonly string[], evidence:
     const candidates = rule(row)
       .filter(({ explainedSymptoms }) => explainedSymptoms?.length !== 0)
       .sort((a, b) => (b.explainedSymptoms?.length ?? 0) - (a.explainedSymptoms?.length ?? 0));
-    const ruleFindings = weigh(row, mergeRepeated(candidates));
+    const ruleFindings = resolveConflicts(row, mergeRepeated(candidates));
     const resolvedSymptoms = new Set(ruleFindings.flatMap(({ explainedSymptoms = [] }) => explainedSymptoms));
     findings.push(...ruleFindings);
     row = { ...row, symptoms: row.symptoms.filter((symptom) => !resolvedSymptoms.has(symptom)) };
@@ -98,7 +98,7 @@ function mergeRepeated(findings: readonly Finding[]): Finding[] {
  * or of the same cause in a dependency, because a dependency's errors propagate to its callers. Two
  * conflicting observed causes are both downgraded to likely.
  */
-function weigh(row: Row, findings: readonly Finding[]): Finding[] {
+function resolveConflicts(row: Row, findings: readonly Finding[]): Finding[] {
   const dependsOn = ({ workload: caller }: Finding, { workload: callee }: Finding): boolean =>
     row.workloads.some(
       (item) => item === caller && dependenciesOf(row, item).some((other) => other === callee),
@@ -113,9 +113,9 @@ function weigh(row: Row, findings: readonly Finding[]): Finding[] {
           dependsOn(finding, other) &&
           !dependsOn(other, finding),
     );
-    const shared = new Set(competingFindings.flatMap((other) => other.explainedSymptoms ?? []));
+    const contestedSymptoms = new Set(competingFindings.flatMap((other) => other.explainedSymptoms ?? []));
     // A finding stays unchanged unless competing findings explain more than 80% of its errors.
-    if (explainedSymptoms.filter((symptom) => shared.has(symptom)).length <= 0.8 * explainedSymptoms.length) return [finding];
+    if (explainedSymptoms.filter((symptom) => contestedSymptoms.has(symptom)).length <= 0.8 * explainedSymptoms.length) return [finding];
     return certainty === 'observed' ? [{ ...finding, certainty: 'likely' }] : [];
   });
 }
@@ -129,7 +129,7 @@ function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Ro
       impact
         .filter((line) => services.some(({ key }) => line.includes(` ${key.replace(/^default\//, '')} `)))
         .slice(0, 1)),
-    ...(overload === undefined ? [] : [sentence(overload)]),
+    ...(overload === undefined ? [] : [toSentence(overload)]),
     ...gaps.slice(0, 1),
   ];
   const openingSentence = isUndecided
@@ -148,7 +148,7 @@ function fallbackFinding({ result, symptoms, services, why, gaps, overload }: Ro
 
 function describeSymptom(row: Row, explains: readonly Attempt[]): string {
   const { result, attempts } = row;
-  if (explains.length === 0) return sentence(result.failures[0] ?? '');
+  if (explains.length === 0) return toSentence(result.failures[0] ?? '');
   const errors = explains.filter((attempt) => attempt.result !== 'stall');
   if (errors.length === 0) {
     const longestMs = Math.max(...explains.map(({ fromMs, toMs }) => toMs - fromMs));
@@ -167,13 +167,13 @@ function describeSymptom(row: Row, explains: readonly Attempt[]): string {
     .filter(([message]) => message !== '')
     .sort(([, a], [, b]) => b - a)
     .slice(0, 2)
-    .map(([message, count]) => (counts.size === 1 ? shorten(message) : `${count} x ${shorten(message)}`));
+    .map(([message, count]) => (counts.size === 1 ? truncateLine(message) : `${count} x ${truncateLine(message)}`));
   const lastErrorAfterMs = (reportedErrors.at(-1)?.toMs ?? 0) - (fault?.fromMs ?? 0);
   const lastErrorText =
     isPersistent && lastErrorAfterMs > 0 ? `, the last one ${humanDuration(lastErrorAfterMs)} after the fault began` : '';
   return `${pluralize(reportedErrors.length, 'operation')} failed${messages.length === 0 ? '' : ` (${messages.join(', ')})`}${lastErrorText}.`;
 }
 
-function sentence(text: string): string {
+function toSentence(text: string): string {
   return `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/\.$/, '')}.`;
 }

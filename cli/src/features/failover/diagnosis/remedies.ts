@@ -3,7 +3,7 @@ import { type Container, matchesSelector, type Probe } from '@kubelab/api';
 import type { ObjectId, WorkloadRecord } from '../evidence/contract.js';
 import type { Cause, Change } from './contract.js';
 import { type Row, slowestRequestSeconds } from './row.js';
-import { graceSeconds, hasPersistentVolume, preStopSeconds, serverOf, statefulReason } from './settings.js';
+import { graceSeconds, hasPersistentVolume, preStopSeconds, findServingContainer, statefulReason } from './settings.js';
 import { dependenciesOf, servicesOf } from './timeline.js';
 
 export const hostnameKey = 'kubernetes.io/hostname';
@@ -33,7 +33,7 @@ export function replaceHandler(oldHandler: object | undefined, fields: object): 
 
 /** Delays SIGTERM until the endpoint is removed and the last requests are complete. */
 export function delayShutdown(row: Row, workload: WorkloadRecord, hasHookFailed: boolean): Remedy {
-  const { container } = serverOf(row, workload);
+  const { container } = findServingContainer(row, workload);
   const currentSleepSeconds = preStopSeconds(container);
   const sleepSeconds = Math.ceil(Math.max(currentSleepSeconds ?? 0, shutdownDelaySeconds + slowestRequestSeconds(row)));
   const advice: string[] = [];
@@ -59,7 +59,7 @@ export function findKnownRequest(
   workload: WorkloadRecord,
   preferredSource: 'probe' | 'caller',
 ): Probe | undefined {
-  const { container, port } = serverOf(row, workload);
+  const { container, port } = findServingContainer(row, workload);
   const { readinessProbe, livenessProbe, startupProbe } = container;
   const probeRequests = [livenessProbe?.httpGet, startupProbe?.httpGet].filter((request) => !request?.httpHeaders);
   const callerRequests = servicesOf(row, workload).flatMap(({ httpPath: path }) =>
@@ -75,7 +75,7 @@ export function findKnownRequest(
 
 export function setReadinessProbe(row: Row, workload: WorkloadRecord, handler: Probe | undefined): Change[] {
   if (handler === undefined) return [];
-  const { container } = serverOf(row, workload);
+  const { container } = findServingContainer(row, workload);
   const timing = { periodSeconds: 3, timeoutSeconds: 2 + slowestRequestSeconds(row) };
   const readinessProbe = replaceHandler(container.readinessProbe, { ...handler, ...timing });
   return [containerChange(workload, container, { readinessProbe })];
@@ -90,7 +90,7 @@ export function fixEarlyReadiness(row: Row, workload: WorkloadRecord): Remedy {
   const advice = 'Use a startup or readiness probe that succeeds only when the server can handle requests.';
   if (handler === undefined || dependenciesOf(row, workload).length === 0)
     return { advice, changes: setReadinessProbe(row, workload, handler) };
-  const { container } = serverOf(row, workload);
+  const { container } = findServingContainer(row, workload);
   const timing = container.startupProbe ? {} : { periodSeconds: 2, failureThreshold: 150 };
   const timeoutSeconds = Math.max(container.startupProbe?.timeoutSeconds ?? 0, 2 + slowestRequestSeconds(row));
   const startupProbe = replaceHandler(container.startupProbe, { ...handler, ...timing, timeoutSeconds });
@@ -98,7 +98,7 @@ export function fixEarlyReadiness(row: Row, workload: WorkloadRecord): Remedy {
 }
 
 export function addReadinessProbe(row: Row, workload: WorkloadRecord): Remedy {
-  const { port } = serverOf(row, workload);
+  const { port } = findServingContainer(row, workload);
   const handler = findKnownRequest(row, workload, 'probe') ?? (port ? { tcpSocket: { port } } : undefined);
   return {
     advice: 'Add a readiness probe that needs a response from the server, preferably from a health endpoint.',
@@ -140,10 +140,10 @@ export function spreadReplicas(workload: WorkloadRecord, topologyKey: string): C
 }
 
 export function addReplica(row: Row, workload: WorkloadRecord): Remedy {
-  const sign = statefulReason(row, workload);
-  if (sign !== undefined)
+  const statefulEvidence = statefulReason(row, workload);
+  if (statefulEvidence !== undefined)
     return {
-      advice: `${workload.name} may hold state (${sign}), so do not just add replicas. Set up its replication and failover, or allow the outage with expect in a scenario file.`,
+      advice: `${workload.name} may hold state (${statefulEvidence}), so do not just add replicas. Set up its replication and failover, or allow the outage with expect in a scenario file.`,
       changes: [],
     };
   if (workload.kind === 'DaemonSet') return { advice: 'Let the DaemonSet run on more nodes.', changes: [] };

@@ -78,14 +78,14 @@ function failedPeriods(result: CaseResult, endMs: number): Period[] {
   const { faults, failures, violations, name } = result;
   const hasOtherFailure = failures.some((failure) => !violations.some(({ text }) => text === failure));
   return faults.flatMap((fault, index): Period[] => {
-    const whole = { fromMs: fault.fromMs, toMs: faults[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY };
-    if (hasOtherFailure) return [whole];
-    if (!isUnplannedFailure(fault)) return violates(result, 'no-errors', 'recovers', 'stays-up') ? [whole] : [];
+    const wholePeriod = { fromMs: fault.fromMs, toMs: faults[index + 1]?.fromMs ?? Number.POSITIVE_INFINITY };
+    if (hasOtherFailure) return [wholePeriod];
+    if (!isUnplannedFailure(fault)) return violates(result, 'no-errors', 'recovers', 'stays-up') ? [wholePeriod] : [];
     // A built-in test case stops at its first failed round, so only its last fault matters.
     if (name !== 'steps' && index < faults.length - 1) return [];
-    const toMs = fault.healedMs ?? Math.min(whole.toMs, endMs);
+    const toMs = fault.healedMs ?? Math.min(wholePeriod.toMs, endMs);
     const finalPeriod = { fromMs: Math.max(fault.fromMs, toMs - finalWindowMs), toMs };
-    const laterPeriod = { ...whole, fromMs: fault.toMs + healthyMs };
+    const laterPeriod = { ...wholePeriod, fromMs: fault.toMs + healthyMs };
     const failsLater = violates(result, 'stays-up') || result.figures?.recoveryMs === null;
     return [...(violates(result, 'recovers') ? [finalPeriod] : []), ...(failsLater ? [laterPeriod] : [])];
   });
@@ -108,13 +108,13 @@ export function symptomsIn({ symptoms }: Row, period: Period): Attempt[] {
  * after it.
  */
 export function successRate({ attempts }: Row, { fromMs, toMs }: Period): number | undefined {
-  const started = attempts.filter(
+  const periodAttempts = attempts.filter(
     (attempt) =>
       attempt.fromMs >= fromMs && (attempt.result === 'ok' ? attempt.toMs : attempt.fromMs) <= toMs,
   );
-  return started.length === 0
+  return periodAttempts.length === 0
     ? undefined
-    : started.filter(({ result }) => result === 'ok').length / started.length;
+    : periodAttempts.filter(({ result }) => result === 'ok').length / periodAttempts.length;
 }
 
 /** The duration of the slowest operation before the first fault. */

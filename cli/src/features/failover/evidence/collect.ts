@@ -23,7 +23,7 @@ import type {
 } from './contract.js';
 import { readLogs } from './logs.js';
 import type { RecordedPod, Recorder } from './recorder.js';
-import { idOf, ownerOf, workloadRecord } from './records.js';
+import { idOf, ownerOf, toWorkloadRecord } from './records.js';
 
 const workloadKinds = ['Deployment', 'StatefulSet', 'DaemonSet'] as const;
 const podsWithLogsMax = 40;
@@ -93,7 +93,7 @@ async function readWorkloads({ api }: Session, namespace: string): Promise<Workl
   const lists = workloadKinds.map(async (kind) => {
     const resourceKind = kindInfo({ kind: { group: 'apps', version: 'v1', kind } });
     const { items } = await api.for<Deployment>(resourceKind).list({ namespace });
-    return items.map((item) => workloadRecord({ ...item, kind }));
+    return items.map((item) => toWorkloadRecord({ ...item, kind }));
   });
   return (await Promise.all(lists)).flat();
 }
@@ -120,7 +120,7 @@ async function readServices(
     const servers = new Set([...referencedServices, ...sockets.flatMap(({ connected }) => connected)]);
     callerServerPairs.push(...[...servers].map((server) => [keyOf(pod), server]));
   }
-  const settings = JSON.stringify([
+  const settingsText = JSON.stringify([
     pods.map(({ pod }) => pod.spec?.containers),
     test.objects.filter(({ kind }) => kind === 'ConfigMap'),
   ]);
@@ -139,7 +139,7 @@ async function readServices(
       publishesNotReady: spec?.publishNotReadyAddresses === true,
       isEntry: key === `${entryNamespace}/${entryService}` || ingressBackends.includes(metadata.name),
       httpPath:
-        findHttpPath(metadata.name, settings) ??
+        findHttpPath(metadata.name, settingsText) ??
         (metadata.name === entryService
           ? findHttpPath('[^/:]+', JSON.stringify(test.client?.template.spec?.containers[0]?.args ?? ''))
           : undefined),
@@ -153,10 +153,10 @@ async function readServices(
  * paths, because both may hold a token.
  */
 function findHttpPath(hostPattern: string, text: string): string | undefined {
-  const url = new RegExp(
+  const urlMatch = new RegExp(
     String.raw`http://${hostPattern}(?:\.[\w.-]+)?(?::\d+)?((?:/[\w.-]{0,15}){0,4})[\s"'\\?;,]`,
   ).exec(text);
-  return url === null ? undefined : url[1] || '/';
+  return urlMatch === null ? undefined : urlMatch[1] || '/';
 }
 
 async function readFindings(evidence: LiveEvidence, namespace: string): Promise<Evidence['why'][number][]> {

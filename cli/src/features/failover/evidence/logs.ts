@@ -1,7 +1,7 @@
 import { objectPath, podKind } from '@kubelab/api';
 import type { LogResponse } from '@kubelab/history/logs';
 import type { HistoryClient } from '../../../cluster/history-client.js';
-import { redactLines, createRedactor, shorten } from '../client/output.js';
+import { redactLines, createRedactor, truncateLine } from '../client/output.js';
 import type { Session } from '../session.js';
 import type { ContainerLog } from './contract.js';
 import type { RecordedPod } from './recorder.js';
@@ -10,7 +10,7 @@ const linesMax = 200;
 const bytesMax = 2 ** 20;
 const deadlineMs = 10_000;
 
-type Source = Pick<ContainerLog, 'container' | 'run'>;
+type LogSource = Pick<ContainerLog, 'container' | 'run'>;
 
 /**
  * Returns the redacted tail of each container log of a pod, for a failover test report. Reads from the
@@ -22,7 +22,7 @@ export async function readLogs(
   recordedPod: RecordedPod,
 ): Promise<ContainerLog[]> {
   const redact = await createRedactor(session.api, recordedPod.pod);
-  const sources = (recordedPod.changes.at(-1)?.containers ?? []).flatMap(({ name, restarts }): Source[] => {
+  const sources = (recordedPod.changes.at(-1)?.containers ?? []).flatMap(({ name, restarts }): LogSource[] => {
     if (recordedPod.removedMs !== undefined) return [{ container: name, run: 'deleted' }];
     const currentRun = { container: name, run: 'current' } as const;
     return restarts === 0 ? [currentRun] : [{ container: name, run: 'previous' }, currentRun];
@@ -33,7 +33,7 @@ export async function readLogs(
     // The previous run needs no fallback, because the history query for the current run also returns its
     // lines.
     lines ??= source.run === 'previous' ? [] : await readFromHistory(history, recordedPod, source);
-    if (lines.length > 0) logs.push({ ...source, lines: redactLines(lines, redact).map(shorten) });
+    if (lines.length > 0) logs.push({ ...source, lines: redactLines(lines, redact).map(truncateLine) });
   }
   return logs;
 }
@@ -41,7 +41,7 @@ export async function readLogs(
 async function readFromNode(
   { api, signal }: Session,
   { pod: { metadata } }: RecordedPod,
-  { container, run }: Source,
+  { container, run }: LogSource,
 ): Promise<string[] | undefined> {
   const stream = await api.transport.stream({
     method: 'GET',
@@ -60,11 +60,11 @@ async function readFromNode(
     if (stream.code !== 200) return undefined;
     const chunks: Uint8Array[] = [];
     for await (const { bytes } of stream) chunks.push(bytes);
-    const whole = Buffer.concat(chunks);
+    const logBytes = Buffer.concat(chunks);
     // Drops the last line if the byte limit truncated it, because a partial credential would escape
     // redaction.
-    const sliceEnd = whole.length < bytesMax ? undefined : -1;
-    return whole.toString().split('\n').slice(0, sliceEnd).filter(Boolean);
+    const sliceEnd = logBytes.length < bytesMax ? undefined : -1;
+    return logBytes.toString().split('\n').slice(0, sliceEnd).filter(Boolean);
   } finally {
     stream.cancel();
   }
@@ -73,7 +73,7 @@ async function readFromNode(
 async function readFromHistory(
   history: HistoryClient,
   { pod: { metadata }, removedMs }: RecordedPod,
-  { container }: Source,
+  { container }: LogSource,
 ): Promise<string[]> {
   const { namespace, name, creationTimestamp = '' } = metadata;
   const period = { sinceMs: Date.parse(creationTimestamp), untilMs: removedMs };

@@ -17,7 +17,7 @@ import { type HistoryClient, withHistory } from '../../../cluster/history-client
 import { isReady } from '../readiness.js';
 import type { Session } from '../session.js';
 import type { EndpointChange, EventRecord, NodeChange, PodChange, SocketChange, Timed } from './contract.js';
-import { toEventRecord, toPodChange, socketChange } from './records.js';
+import { toEventRecord, toPodChange, toSocketChange } from './records.js';
 
 /** Beyond these limits, later pods and changes are dropped, and `gaps` says so. */
 const podsMax = 300;
@@ -47,8 +47,8 @@ export class Recorder {
   readonly gaps = new Set<string>();
   readonly #session: Session;
   readonly #informers: { stop(): void }[] = [];
-  readonly #stopping = new AbortController();
-  readonly #sampling: Promise<void>;
+  readonly #abortController = new AbortController();
+  readonly #socketSampler: Promise<void>;
 
   /** Starts recording. Always call stop(). */
   constructor(session: Session) {
@@ -57,26 +57,26 @@ export class Recorder {
     this.namespaces = [
       ...new Set([namespace, ...objects.flatMap(({ metadata }) => metadata.namespace ?? [])]),
     ];
-    this.#watch<Node>(nodeKind).addHandlers({ changed: (node) => this.#addNode(node) });
+    this.#startInformer<Node>(nodeKind).addHandlers({ changed: (node) => this.#addNode(node) });
     for (const name of this.namespaces) this.#watchNamespace(name);
-    this.#sampling = this.#sampleSockets();
+    this.#socketSampler = this.#sampleSockets();
   }
 
   async stop(): Promise<void> {
     for (const informer of this.#informers) informer.stop();
-    this.#stopping.abort();
-    await this.#sampling;
+    this.#abortController.abort();
+    await this.#socketSampler;
   }
 
   #watchNamespace(namespace: string): void {
-    this.#watch<Pod>(podKind, namespace).addHandlers({
+    this.#startInformer<Pod>(podKind, namespace).addHandlers({
       changed: (pod) => this.#addPod(pod),
       deleted: (pod) => this.#addPod(pod, this.#nowMs()),
     });
-    const slices = this.#watch<EndpointSlice>(endpointSliceKind, namespace);
+    const slices = this.#startInformer<EndpointSlice>(endpointSliceKind, namespace);
     const onSlice = (slice: EndpointSlice): void => this.#addEndpoints(slice, slices.list());
     slices.addHandlers({ changed: onSlice, deleted: onSlice });
-    const events = this.#watch<Event>(eventKind, namespace);
+    const events = this.#startInformer<Event>(eventKind, namespace);
     events.addHandlers({
       changed: (event) => {
         // Skips the informer's initial list, which contains the Events of earlier test cases.
@@ -87,8 +87,8 @@ export class Recorder {
     });
   }
 
-  #watch<T extends KubeObject>(kind: KindInfo, namespace?: string): Informer<T> {
-    const { world, telemetry } = this.#session.host.wireContext('kubelab');
+  #startInformer<T extends KubeObject>(kind: KindInfo, namespace?: string): Informer<T> {
+    const { world, telemetry } = this.#session.host.createWireContext('kubelab');
     const informer = new Informer<T>(this.#session.api, kind, { world, log: telemetry.log, namespace });
     this.#informers.push(informer);
     informer.start();
@@ -135,19 +135,19 @@ export class Recorder {
   /** Polls the pods' open sockets, because the history service stores only the latest sample of each pod. */
   async #sampleSockets(): Promise<void> {
     const { host, dataDirectory } = this.#session;
-    const { signal } = this.#stopping;
-    const sample = async (history: HistoryClient): Promise<void> => {
+    const { signal } = this.#abortController;
+    const pollSockets = async (history: HistoryClient): Promise<void> => {
       while (!signal.aborted) {
         const { pods } = await history.query<SocketsResponse>('sockets', {}, 2 * historyTimeoutMs);
         for (const pod of pods.filter(({ isTruncated }) => !isTruncated)) {
           const sockets = this.pods.get(pod.uid)?.sockets;
-          if (sockets) this.#appendIfChanged(sockets, socketChange(pod), sockets.at(-1), changesPerPodMax);
+          if (sockets) this.#appendIfChanged(sockets, toSocketChange(pod), sockets.at(-1), changesPerPodMax);
         }
         await host.world.timers.sleep(socketSampleMs / 2, signal);
       }
     };
     try {
-      await withHistory(host, dataDirectory, sample, { timeoutMs: historyTimeoutMs });
+      await withHistory(host, dataDirectory, pollSockets, { timeoutMs: historyTimeoutMs });
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof UsageError)) throw error;

@@ -8,7 +8,7 @@ import { controllerOf } from '@kubelab/history-service/diagnosis';
 import { printable } from '@kubelab/telemetry';
 import { redactMessages, withoutCredentials } from '@kubelab/telemetry/redaction';
 import { valueAt } from '@kubelab/world/helpers';
-import { shorten } from '../client/output.js';
+import { truncateLine } from '../client/output.js';
 import { isReady } from '../readiness.js';
 import type { EventRecord, ObjectId, PodChange, SocketChange, WorkloadRecord } from './contract.js';
 
@@ -32,7 +32,7 @@ export function ownerOf(pod: Pod): ObjectId | undefined {
 }
 
 /** Also accepts StatefulSets and DaemonSets, which have the same layout for the fields used here. */
-export function workloadRecord(workload: Deployment): WorkloadRecord {
+export function toWorkloadRecord(workload: Deployment): WorkloadRecord {
   const { spec }: Deployment = JSON.parse(
     withoutCredentials({ group: 'apps', resource: 'deployments' }, JSON.stringify(workload)),
   );
@@ -94,7 +94,7 @@ export function toPodChange(pod: Pod, timeMs: number): PodChange {
   };
 }
 
-export function socketChange({ timeMs, listening, flows }: ObservedPod): SocketChange {
+export function toSocketChange({ timeMs, listening, flows }: ObservedPod): SocketChange {
   const outgoingFlows = flows.filter(({ direction }) => direction === 'out');
   const peerNamesOf = (list: readonly ObservedFlow[]): string[] =>
     [...new Set(list.map((flow) => flow.peerService ?? flow.peerPod ?? flow.peerAddress))].sort();
@@ -114,6 +114,6 @@ export function toEventRecord(event: Event, pod: Pod | undefined, timeMs: number
     uid: involvedObject.uid,
     type: printable(type),
     reason: printable(reason),
-    message: shorten(printable(message)),
+    message: truncateLine(printable(message)),
   };
 }

@@ -31,22 +31,22 @@ const observationsMs = { afterFailure: 20_000, otherwise: 5_000 };
 
 type TestSettings = Pick<FailoverTest, 'isStrict' | 'workloads' | 'client'>;
 
-export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
-  const { isStrict, client } = subject;
+export function buildSuiteCases(root: YamlMap, test: TestSettings): SuiteCase[] {
+  const { isStrict, client } = test;
   const suite = testFormat.read(root, 'suite');
   const expect = testFormat.read(root, 'expect');
-  const sharedLimits = readCommonLimits(root, expect, subject);
+  const sharedLimits = readCommonLimits(root, expect, test);
   const allCases = suiteFaults.flatMap((name): SuiteCase[] => {
-    const specific = readLimits(faultLimits.read(expect, name));
+    const specificLimits = readLimits(faultLimits.read(expect, name));
     const isUnplannedFailure = !plannedFaults.includes(name) && name !== 'api-outage';
-    const limits = { ...(client?.printsOperations && !isStrict && defaultLimits), ...sharedLimits, ...specific };
+    const limits = { ...(client?.printsOperations && !isStrict && defaultLimits), ...sharedLimits, ...specificLimits };
     const durationMsMin = Math.max(limits.outage ?? 0, limits.recovery ?? 0) + durationMarginMs;
     const observationMs = isUnplannedFailure ? observationsMs.afterFailure : observationsMs.otherwise;
     const settings = {
       name,
       limits,
-      allowsErrors: sharedLimits.errorRate !== undefined || allowsErrors(specific),
-      target: targetOf(suite),
+      allowsErrors: sharedLimits.errorRate !== undefined || allowsErrors(specificLimits),
+      target: readTargetSelector(suite),
       leader: suiteFormat.read(suite, 'leader'),
       replicasMax: suiteFormat.read(suite, 'replicas') ?? (isStrict ? strictReplicasMax : 1),
       observationMs: suiteFormat.read(suite, 'observation') ?? (isStrict ? observationMs : 0),
@@ -54,7 +54,7 @@ export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
         suiteFormat.read(suite, 'duration') ??
         (isStrict && isUnplannedFailure ? 0 : Math.max(defaultDurationMs, durationMsMin)),
     };
-    return casesForFault(name, subject, suite).map((row) => ({ ...settings, ...row }));
+    return casesForFault(name, test, suite).map((row) => ({ ...settings, ...row }));
   });
   return suiteFormat
     .read(suite, 'faults')
@@ -67,10 +67,10 @@ export function suiteCases(root: YamlMap, subject: TestSettings): SuiteCase[] {
  */
 function casesForFault(
   name: SuiteFault,
-  subject: TestSettings,
+  test: TestSettings,
   suite: YamlMap,
 ): Pick<SuiteCase, 'id' | 'workloads'>[] {
-  const { workloads, isStrict } = subject;
+  const { workloads, isStrict } = test;
   const hasSeveralWorkloads = workloads.length > 1;
   if (hasSeveralWorkloads && !nodeFaults.includes(name) && name !== 'api-outage')
     return workloads.map((workload) => ({
@@ -85,18 +85,18 @@ function casesForFault(
 }
 
 function uniqueName(workload: ObjectName, workloads: readonly ObjectName[]): string {
-  const sameName = workloads.filter(({ name }) => name === workload.name);
-  return sameName.length === 1 ? workload.name : `${workload.name}.${sameName.indexOf(workload) + 1}`;
+  const sameNameWorkloads = workloads.filter(({ name }) => name === workload.name);
+  return sameNameWorkloads.length === 1 ? workload.name : `${workload.name}.${sameNameWorkloads.indexOf(workload) + 1}`;
 }
 
 function allowsErrors({ errorRate, outage, recovery }: Limits): boolean {
   return (errorRate ?? outage ?? recovery) !== undefined;
 }
 
-export function stepsCase(root: YamlMap, file: ScenarioFile, subject: TestSettings): StepsCase {
-  const { client, isStrict } = subject;
+export function buildStepsCase(root: YamlMap, file: ScenarioFile, test: TestSettings): StepsCase {
+  const { client, isStrict } = test;
   if (root.fields.has('suite')) throw fieldError(root, 'suite', 'a test has either steps or a suite');
-  const explicitLimits = readCommonLimits(root, mapOf(root, 'expect', limitsFormat.names), subject);
+  const explicitLimits = readCommonLimits(root, mapOf(root, 'expect', limitsFormat.names), test);
   const { steps } = file.scenario;
   if (client !== undefined) {
     if (!steps.some(isDisruptive))
@@ -109,12 +109,12 @@ export function stepsCase(root: YamlMap, file: ScenarioFile, subject: TestSettin
         instantFault,
         'this fault would be healed at once; give it a duration, or add a sleep or wait after it',
       );
-    const undone = steps.find(
+    const briefChange = steps.find(
       (step, index) => isRevertedByCleanup(step) && minimumLifetimeMs(step, steps.slice(index + 1)) < stallMs,
     );
-    if (undone !== undefined)
+    if (briefChange !== undefined)
       throw errorAt(
-        undone,
+        briefChange,
         'this change could be undone before the client notices it; add a sleep of 2s or more after it',
       );
   }
@@ -169,7 +169,7 @@ function readLimits(map: YamlMap): Limits {
   return Object.fromEntries(limits.filter(([, limit]) => limit !== undefined));
 }
 
-function targetOf(suite: YamlMap): string | undefined {
+function readTargetSelector(suite: YamlMap): string | undefined {
   const target = suiteFormat.read(suite, 'target');
   try {
     parseLabelSelector(target ?? '');

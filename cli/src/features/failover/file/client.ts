@@ -13,7 +13,7 @@ import { existingPath, fieldError, type TestFolder } from './values.js';
 const pendingRequestsMax = 1_000;
 /** The client's files are stored in a ConfigMap, which has this size limit. */
 const filesBytesMax = 2 ** 20;
-const uncheckedResponse =
+const uncheckedResponseWarning =
   'The TCP probe does not check responses, so an error reply or a proxy without backends can count as a success. Set client.send and client.response.';
 
 /**
@@ -50,7 +50,7 @@ export async function readClient(
     probe: { url: `${url.protocol}//${url.host}${url.pathname}`, usesIngress },
     service: commonFields.service ?? (usesIngress ? backend : `${url.hostname}:${port}`),
     warning:
-      kind === 'tcp' && clientFormat.read(map, 'response') === undefined ? uncheckedResponse : undefined,
+      kind === 'tcp' && clientFormat.read(map, 'response') === undefined ? uncheckedResponseWarning : undefined,
     template: { spec: { containers: [buildProbeContainer(map, url, usesIngress)] } },
   };
 }

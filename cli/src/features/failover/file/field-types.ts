@@ -4,7 +4,7 @@
  */
 import type { YamlMap, YamlNode } from '@kubelab/api';
 import { parseDuration } from '@kubelab/chaos';
-import { readChoice, errorAt, fieldOf, toPlainValue, textOf } from '@kubelab/chaos-engine/scenario';
+import { readChoice, errorAt, fieldOf, toPlainValue, readString } from '@kubelab/chaos-engine/scenario';
 import { mapOf, optionalItems, stringOf } from './values.js';
 
 const durationMsMax = 3_600_000;
@@ -76,7 +76,7 @@ export function unparsed(schema: Schema = {}): Field<YamlNode | undefined> {
 
 /** Trims the text, and treats null as absent. */
 export function text(description: string): Field<string | undefined> {
-  return { schema: { type: 'string', description }, read: textOf };
+  return { schema: { type: 'string', description }, read: readString };
 }
 
 /** Preserves whitespace, and treats an empty text as absent. */

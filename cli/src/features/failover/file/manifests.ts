@@ -15,7 +15,7 @@ import {
   stableHash,
   type YamlMap,
   type YamlNode,
-  yamlNodes,
+  parseYamlNodes,
 } from '@kubelab/api';
 import {
   errorAt,
@@ -23,7 +23,7 @@ import {
   toKubeObject,
   toPlainValue,
   rejectUnknownFields,
-  textOf,
+  readString,
 } from '@kubelab/chaos-engine/scenario';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { valueAt } from '@kubelab/world/helpers';
@@ -50,7 +50,7 @@ export interface Chart {
 export interface Renderer {
   renderChart(chart: Chart): Promise<KubeObject[]>;
   renderKustomization(path: string): Promise<KubeObject[]>;
-  standardInput(): Promise<KubeObject[]>;
+  readStandardInput(): Promise<KubeObject[]>;
 }
 
 export interface ManifestContext {
@@ -88,7 +88,7 @@ async function readChartObjects(folder: TestFolder & ManifestContext, map: YamlM
   if ((await detectSource(folder.disk, path)).type !== 'chart')
     throw errorAt(map, `${path} has no Chart.yaml`);
   return readObjects(folder, path, {
-    release: textOf(map, 'release'),
+    release: readString(map, 'release'),
     values: await Promise.all(optionalItems(map, 'values').map((item) => existingPath(folder, item))),
     set: optionalItems(map, 'set').map((item) => stringOf(item, 'an item of set')),
   });
@@ -117,7 +117,7 @@ export async function readObjects(
     return objects;
   }
   if (renderer === undefined) throw new UserFileError({ file: path }, 'expected a plain manifest');
-  if (type === 'input') return renderer.standardInput();
+  if (type === 'input') return renderer.readStandardInput();
   if (type === 'kustomization') return renderer.renderKustomization(path);
   const { release = await defaultReleaseName(disk, path), values = [], set = [] } = chart;
   return renderer.renderChart({ path, release, namespace, values, set, kubernetesVersion });
@@ -164,7 +164,7 @@ export function objectsToInstall(
       (object) => hooksOf(object).length === 0 || hooksOf(object).some((name) => name.endsWith('-install')),
     )
     .map((original) => {
-      const object = withName(original);
+      const object = withGeneratedName(original);
       requireValid(object, (path, reason) => {
         const node = findNode?.(original);
         return new UserFileError({ file, line: node && lineOfField(node, path) }, reason);
@@ -182,7 +182,7 @@ export function annotationValues({ metadata }: KubeObject, key: string): string[
 }
 
 /** Resolves `generateName` here, so that every installation of the object has the same name. */
-function withName(object: KubeObject): KubeObject {
+function withGeneratedName(object: KubeObject): KubeObject {
   const { name, generateName } = object.metadata;
   if (name || typeof generateName !== 'string') return object;
   const suffix = stableHash(object).slice(-lengthsMax.suffix);
@@ -194,7 +194,7 @@ function withName(object: KubeObject): KubeObject {
 
 function createNodeFinder(text: string): (object: KubeObject) => YamlNode | undefined {
   return ({ kind, metadata }) =>
-    yamlNodes(text).find((node) => {
+    parseYamlNodes(text).find((node) => {
       const value = toPlainValue(node);
       return valueAt(value, 'kind') === kind && valueAt(value, 'metadata', 'name') === metadata.name;
     });
@@ -206,9 +206,9 @@ function requireValid(object: KubeObject, createError: (path: string, reason: st
   const kind = builtInKind(object);
   if (kind === undefined) return;
   try {
-    const [unknown] = decodeObject(kind, object).unknownFields;
-    if (unknown !== undefined)
-      throw createError(unknown, `${object.kind} ${object.metadata.name}: unknown field "${unknown}"`);
+    const [unknownField] = decodeObject(kind, object).unknownFields;
+    if (unknownField !== undefined)
+      throw createError(unknownField, `${object.kind} ${object.metadata.name}: unknown field "${unknownField}"`);
   } catch (error) {
     throw error instanceof ApiError ? createError('', error.message) : error;
   }

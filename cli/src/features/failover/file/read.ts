@@ -12,7 +12,7 @@ import {
 } from '@kubelab/chaos-engine/scenario';
 import { type Disk, withFileName } from '@kubelab/world';
 import type { FailoverTest } from '../contract.js';
-import { stepsCase, suiteCases } from './cases.js';
+import { buildStepsCase, buildSuiteCases } from './cases.js';
 import { readClient } from './client.js';
 import { clusterOf, readStorage } from './cluster.js';
 import { imageFormat, testFormat } from './format.js';
@@ -76,11 +76,11 @@ export function readFailoverTest(
     };
     if (root.fields.has('steps')) {
       const file = await readScenarioFile(disk, path, { isFailoverTest: true }, text);
-      return { ...test, cases: [stepsCase(root, file, test)] };
+      return { ...test, cases: [buildStepsCase(root, file, test)] };
     }
     if (client === undefined || test.workload === undefined)
       throw errorAt(root, 'a test needs steps, or a workload and a client for the standard suite');
-    return { ...test, cases: suiteCases(root, test) };
+    return { ...test, cases: buildSuiteCases(root, test) };
   });
 }
 
@@ -103,7 +103,7 @@ async function readSetup(folder: TestFolder, root: YamlMap, options: ReadOptions
   for (const item of testFormat.read(root, 'manifests'))
     objects.push(...(await readManifestItem(context, item)));
   for (const path of options.manifests ?? []) objects.push(...(await readObjects(context, path)));
-  const workloads = workloadsOf(root, namespace);
+  const workloads = readWorkloads(root, namespace);
   for (const workload of options.isNewCluster ? workloads : []) requireWorkload(root, workload, objects);
   const isStrict = testFormat.read(root, 'strict') || options.isStrict === true;
   return {
@@ -121,7 +121,7 @@ async function readSetup(folder: TestFolder, root: YamlMap, options: ReadOptions
   };
 }
 
-function workloadsOf(root: YamlMap, defaultNamespace: string): ObjectName[] {
+function readWorkloads(root: YamlMap, defaultNamespace: string): ObjectName[] {
   const workloads = new Map<string, ObjectName>();
   for (const item of testFormat.read(root, 'workload')) {
     const text = stringOf(item, 'workload').trim();

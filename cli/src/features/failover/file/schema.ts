@@ -26,13 +26,13 @@ export function scenarioSchema(): string {
     properties: { ...fromKeys([...stepKinds, 'as'], {}), fault: faultSchema() },
     oneOf: stepKinds.map((kind) => ({ required: [kind] })),
   };
-  const test = testFormat.schema('A kubelab scenario or failover test.');
+  const testSchema = testFormat.schema('A kubelab scenario or failover test.');
   const schema = {
     $schema: 'http://json-schema.org/draft-07/schema#',
-    ...test,
+    ...testSchema,
     properties: {
       ...fromKeys(scenarioFields, {}),
-      ...test.properties,
+      ...testSchema.properties,
       steps: { ...list('Steps to run instead of the standard suite.', stepSchema).schema, maxItems: stepsMax },
     },
     anyOf: [{ required: ['steps'] }, { required: ['workload', 'client'] }],

@@ -50,9 +50,9 @@ function autoscalerChanges({ target, spec: { replicas } }: Change, manifests: Ma
   return manifests.objects.flatMap((object) => {
     const id = { kind: 'HorizontalPodAutoscaler', namespace: target.namespace, name: object.metadata.name };
     const specValueAt = (...path: string[]): unknown => valueAt(object, 'spec', ...path);
-    const scales =
+    const scalesTarget =
       specValueAt('scaleTargetRef', 'kind') === target.kind && specValueAt('scaleTargetRef', 'name') === target.name;
-    if (!scales || findManifest(manifests, id) !== object || Number(specValueAt('minReplicas')) >= replicas)
+    if (!scalesTarget || findManifest(manifests, id) !== object || Number(specValueAt('minReplicas')) >= replicas)
       return [];
     return {
       target: id,

@@ -3,7 +3,7 @@
  * because they are deleted with the test cluster.
  */
 import { ApiError, type ContainerStatus, objectPath, type Pod, podKind } from '@kubelab/api';
-import { createRedactor, shorten } from '../client/output.js';
+import { createRedactor, truncateLine } from '../client/output.js';
 import type { Session } from '../session.js';
 
 const logBytesMax = 16_000;
@@ -29,7 +29,7 @@ export async function describeFailedContainer(session: Session, pods: readonly P
       if (error instanceof ApiError) return [`(its log could not be read: ${error.message})`];
       throw error;
     });
-    const lines = log.map((line) => `\n  ${shorten(redact(line))}`);
+    const lines = log.map((line) => `\n  ${truncateLine(redact(line))}`);
     return `; container ${failedContainer.name} exited with code ${exitCodeOf(failedContainer)}${lines.join('')}`;
   }
   return '';

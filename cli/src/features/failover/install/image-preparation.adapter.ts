@@ -52,7 +52,7 @@ export class ImagePreparation {
    */
   async #neededImages(localImages: LocalImages): Promise<string[]> {
     const { host, test } = this.#session;
-    const stored = await localImages.storedNames();
+    const storedImages = await localImages.storedNames();
     const workloadsAndJobs = test.objects.filter(
       (object) => (isWorkload(object) || object.kind === 'Job') && valueAt(object, 'spec', 'replicas') !== 0,
     );
@@ -61,7 +61,7 @@ export class ImagePreparation {
     for (const { image = '', imagePullPolicy } of containers) {
       const name = normalizeImageName(image);
       if (name === undefined || imageNames.includes(name)) continue;
-      if (stored.includes(name)) imageNames.unshift(name);
+      if (storedImages.includes(name)) imageNames.unshift(name);
       else if (imagePullPolicy !== 'Never' && !(await host.world.disk.exists(localImages.builtInFolder(name))))
         imageNames.push(name);
     }
@@ -71,15 +71,15 @@ export class ImagePreparation {
   /** If the unpacker fails, a kubelet repeats the work with the pod's pull secrets, and reports any error. */
   async #startUnpacker(imageNames: readonly string[]): Promise<void> {
     const { host, dataDirectory } = this.#session;
-    const store = imageStorePath(dataDirectory);
-    await host.world.disk.makeDirectory(store, { private: true });
+    const storePath = imageStorePath(dataDirectory);
+    await host.world.disk.makeDirectory(storePath, { private: true });
     try {
       this.#unpacker = await spawnInNamespaces({
         idMappings: host.uid === 0 ? undefined : await findIdMappings(),
-        command: [host.node, prepareImagesProgramPath(), store, `${host.root}/images`, ...imageNames],
+        command: [host.node, prepareImagesProgramPath(), storePath, `${host.root}/images`, ...imageNames],
         env: host.childEnv,
         workingDirectory: host.root,
-        outputPath: `${store}/prepare.log`,
+        outputPath: `${storePath}/prepare.log`,
       });
     } catch (error) {
       // `kubelab up` explains why this machine allows no namespaces.

@@ -79,11 +79,11 @@ export class TestImages {
     if (this.#localImages.pinnedImages.size === 0) return undefined;
     try {
       const { items } = await this.#session.api.for<Pod>(podKind).list();
-      const used = imagesOf(items.filter(({ metadata }) => metadata.deletionTimestamp === undefined));
-      const unused = (await this.#localImages.storedNames()).filter(
-        (name) => this.#localImages.pinnedImages.has(name) && !used.has(name),
+      const usedImages = imagesOf(items.filter(({ metadata }) => metadata.deletionTimestamp === undefined));
+      const unusedImages = (await this.#localImages.storedNames()).filter(
+        (name) => this.#localImages.pinnedImages.has(name) && !usedImages.has(name),
       );
-      await this.#store.use((images) => images.remove(unused));
+      await this.#store.use((images) => images.remove(unusedImages));
       return undefined;
     } catch (error) {
       if (isSetupError(error)) return error.message;
@@ -123,9 +123,9 @@ export class TestImages {
 
   async #unavailableError(name: string, cause: string): Promise<UsageError> {
     const builtInFolders = await this.#session.host.world.disk.list(this.#localImages.builtInFolder('kubelab'));
-    const stored = (await this.#store.exists()) ? await this.#localImages.storedNames() : [];
-    const similar = similarImages(name, [...stored, ...builtInFolders.map((folder) => `kubelab/${folder}`)]);
-    const suggestion = similar.length > 0 ? ` Similar images: ${similar.join(', ')}.` : '';
+    const storedImages = (await this.#store.exists()) ? await this.#localImages.storedNames() : [];
+    const similarNames = similarImages(name, [...storedImages, ...builtInFolders.map((folder) => `kubelab/${folder}`)]);
+    const suggestion = similarNames.length > 0 ? ` Similar images: ${similarNames.join(', ')}.` : '';
     return new UsageError(
       `image ${name} is not available: ${cause}.${suggestion} Check the name, build the image with Docker or Podman, or run 'docker login'`,
     );

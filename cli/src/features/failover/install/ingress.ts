@@ -42,10 +42,10 @@ export function findRoute(
   objects: readonly KubeObject[],
   { hostname, pathname }: URL,
 ): IngressRoute | undefined {
-  const score = ({ path }: IngressRoute): number => (pathname.startsWith(path) ? path.length : 0);
+  const matchLength = ({ path }: IngressRoute): number => (pathname.startsWith(path) ? path.length : 0);
   return ingressRoutes(objects)
     .filter(({ host }) => host === hostname || host === hostname.replace(/^[^.]+/, '*'))
-    .sort((a, b) => score(b) - score(a))[0];
+    .sort((a, b) => matchLength(b) - matchLength(a))[0];
 }
 
 /** Returns an IngressClass of the built-in controller for each class that is used but not defined. */

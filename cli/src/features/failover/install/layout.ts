@@ -5,7 +5,7 @@ import { type Disk, DiskError, readPemFile, UserFileError } from '@kubelab/world
 
 export const kustomizationFile = /^(kustomization\.ya?ml|Kustomization)$/;
 /** Configuration files that look like manifests, but are never sent to a cluster. */
-const toolApis =
+const toolApiPattern =
   /^(skaffold|backstage\.io|kind\.x-k8s\.io|k3d\.io|kpt\.dev|eksctl\.io|.*\.config\.k8s\.io)\//;
 
 export interface ManifestSource {
@@ -58,7 +58,7 @@ function resemblesManifest(text: string): boolean {
         isObject(document) &&
         ('apiVersion' in document || 'kind' in document) &&
         ['metadata', 'spec', 'data', 'items'].some((field) => field in document) &&
-        !toolApis.test(String(document.apiVersion)),
+        !toolApiPattern.test(String(document.apiVersion)),
     );
   } catch (error) {
     if (error instanceof UserFileError) return /^(apiVersion|kind)\s*:|[{"] ?apiVersion"?:/m.test(text);

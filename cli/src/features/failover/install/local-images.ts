@@ -42,9 +42,9 @@ export class LocalImages {
       if (await shadowsPulledImage(host.world, this.builtInFolder(name))) neededImages.delete(name);
     }
     if (neededImages.size > 0 && (await this.#store.exists())) {
-      const stored = await this.storedNames();
+      const storedImages = await this.storedNames();
       for (const name of neededImages) {
-        if (stored.includes(name)) progress(`the cluster already has image ${name}`);
+        if (storedImages.includes(name)) progress(`the cluster already has image ${name}`);
         else await this.copyFromEngine(name);
       }
     }
@@ -57,8 +57,8 @@ export class LocalImages {
     const loadedNames = loaded.map(familiarName);
     this.#session.progress(`loaded image ${loadedNames.join(', ')}`);
     // Podman saves shop:dev as localhost/shop:dev.
-    const short = [...neededImages].find((image) => loadedNames.join() === `localhost/${image}`);
-    return short === undefined ? loadedNames : [...loadedNames, ...(await this.#loadArchive(path, short, neededImages))];
+    const unprefixedName = [...neededImages].find((image) => loadedNames.join() === `localhost/${image}`);
+    return unprefixedName === undefined ? loadedNames : [...loadedNames, ...(await this.#loadArchive(path, unprefixedName, neededImages))];
   }
 
   /** Returns false if neither Docker nor Podman provides the image. */

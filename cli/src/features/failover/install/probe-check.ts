@@ -9,7 +9,7 @@ import { pollUntilClear, type Session } from '../session.js';
 import { containersOf, isWorkload, podTemplateOf } from './objects.js';
 
 /** Matches errors that indicate a wrong path or protocol, rather than a server that is still starting. */
-const wrongRequest = /^(status [1-4]|HPE_|EPROTO|ERR_SSL)/;
+const wrongRequestPattern = /^(status [1-4]|HPE_|EPROTO|ERR_SSL)/;
 /**
  * How long requests may fail before the check gives up. The wait is longest without readiness probes, because
  * such a pod is Ready before its server has started.
@@ -53,7 +53,7 @@ export function probeObstacle(
 
 function waitMsForError({ objects, setupTimeoutMs }: FailoverTest, error: string): number {
   if (setupTimeoutMs !== undefined) return setupTimeoutMs;
-  if (wrongRequest.test(error)) return waitMs.wrongRequest;
+  if (wrongRequestPattern.test(error)) return waitMs.wrongRequest;
   const hasProbes = objects
     .filter(isWorkload)
     .every((object) => containersOf(podTemplateOf(object)).some(({ readinessProbe }) => readinessProbe));
@@ -76,9 +76,9 @@ function adviceFor({ isDerived, objects, workload, client }: FailoverTest, url: 
     const fallback = readinessPath === undefined ? '' : `. The readiness path ${readinessPath} tests less`;
     return `Choose a path that does real work ${addressAdvice(`${service}/PATH`)}${fallback}`;
   }
-  if (wrongRequest.test(error))
+  if (wrongRequestPattern.test(error))
     return `Choose the protocol of this port ${addressAdvice(`tcp://${service} (or http://, https://)`)}`;
   if (error.includes('response')) return `To change the expected response, ${fieldAdvice('client.response')}`;
-  const slow = error === 'timeout' ? 'client.timeout' : 'setupTimeout';
-  return `Check the Service's targetPort and the NetworkPolicies, or choose another address ${addressAdvice('[tcp://]SERVICE:PORT[/PATH]')}. If the application is slow, ${fieldAdvice(slow)}`;
+  const timeoutField = error === 'timeout' ? 'client.timeout' : 'setupTimeout';
+  return `Check the Service's targetPort and the NetworkPolicies, or choose another address ${addressAdvice('[tcp://]SERVICE:PORT[/PATH]')}. If the application is slow, ${fieldAdvice(timeoutField)}`;
 }

@@ -37,7 +37,7 @@ export function probeResources(
 }
 
 /** Raises a quota by what the probe uses. Otherwise the probe could use up the quota that a rollout needs. */
-export function withRoomForProbe(
+export function withProbeQuota(
   object: KubeObject,
   { objects, namespace, client }: FailoverTest,
 ): KubeObject {
@@ -49,13 +49,13 @@ export function withRoomForProbe(
   if (quota.spec.scopeSelector || !scopes.every((scope) => ['Terminating', 'NotBestEffort'].includes(scope)))
     return object;
   const { requests, limits } = probeResources(ofKind(objects, 'LimitRange').filter(isInTestNamespace), []);
-  const shareOf = (key: string): string | undefined => {
+  const probeUsageOf = (key: string): string | undefined => {
     if (key === 'pods' || key === 'count/pods') return '1';
     return (key.startsWith('limits.') ? limits : requests)[key.replace(/^(limits|requests)\./, '')];
   };
   const hard = Object.entries(quota.spec.hard).map(([key, amount]) => {
-    const share = shareOf(key);
-    return [key, share && amountOf(amount) > 0 ? quantityOf(amountOf(amount) + amountOf(share)) : amount];
+    const probeUsage = probeUsageOf(key);
+    return [key, probeUsage && amountOf(amount) > 0 ? quantityOf(amountOf(amount) + amountOf(probeUsage)) : amount];
   });
   return { ...quota, spec: { ...quota.spec, hard: Object.fromEntries(hard) } };
 }

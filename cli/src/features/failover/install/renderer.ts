@@ -1,5 +1,5 @@
 import { kinds as builtInKinds, type KubeObject, oldestVersion } from '@kubelab/api';
-import { buildKustomization, KubectlError, userFiles } from '@kubelab/kubectl';
+import { buildKustomization, KubectlError, createFileReader } from '@kubelab/kubectl';
 import { parseUserFile, UserFileError } from '@kubelab/world';
 import type { CommandHost } from '../../../host/command-host.js';
 import { type Chart, objectsToInstall, parseObjects, type Renderer } from '../file/manifests.js';
@@ -17,7 +17,7 @@ export function createRenderer(host: CommandHost, versionFlag?: string): Rendere
     return result;
   };
   return {
-    standardInput: () =>
+    readStandardInput: () =>
       renderOnce('-', async () => parseUserFile('standard input', await host.readStdin(), parseObjects)),
     renderKustomization: (path) => renderOnce(path, () => renderKustomization(host, path)),
     renderChart: (chart) => {
@@ -43,7 +43,7 @@ function buildHelmCall({ release, path, namespace, values, set }: Chart, version
  * falls back to the user's `kubectl kustomize`.
  */
 async function renderKustomization(host: CommandHost, path: string): Promise<KubeObject[]> {
-  const context = { readFiles: userFiles(host.world.disk, (name) => name) };
+  const context = { readFiles: createFileReader(host.world.disk, (name) => name) };
   try {
     return objectsToInstall(await buildKustomization({ context, warn: host.terminal.progress }, path), path);
   } catch (error) {

@@ -25,21 +25,21 @@ export async function awaitSetup(
   const check = async (): Promise<string | undefined> => {
     const obstacle = await findObstacle();
     if (obstacle === undefined) return undefined;
-    const waitingStates = await waitingContainers(session, obstacle);
-    const transfer = waitingStates.find(({ message = '' }) => /^(Still pulling|Unpacking) image/.test(message));
-    if (transfer === undefined) remainingMs -= clock.monotonicMs() - checkedAtMs;
+    const waitingStates = await listWaitingContainers(session, obstacle);
+    const imageTransfer = waitingStates.find(({ message = '' }) => /^(Still pulling|Unpacking) image/.test(message));
+    if (imageTransfer === undefined) remainingMs -= clock.monotonicMs() - checkedAtMs;
     for (const state of waitingStates) await images.handleWaitingState(state.image, state);
     checkedAtMs = clock.monotonicMs();
     if (remainingMs <= 0) throw notReadyError(obstacle);
-    return transfer?.message ?? obstacle;
+    return imageTransfer?.message ?? obstacle;
   };
-  const startedMs = checkedAtMs;
+  const startedAtMs = checkedAtMs;
   for (;;) {
     const obstacle = await pollUntilClear(session, check, timeoutMs);
     if (obstacle === undefined) return;
     const nowMs = clock.monotonicMs();
     // Enforce the timeout here too, because `check` never completes while the API is unavailable.
-    if (nowMs - checkedAtMs >= remainingMs || nowMs - startedMs >= timeoutMs + imageWaitMsMax)
+    if (nowMs - checkedAtMs >= remainingMs || nowMs - startedAtMs >= timeoutMs + imageWaitMsMax)
       throw notReadyError(obstacle);
   }
 }
@@ -54,7 +54,7 @@ function notReadyError(obstacle: string): UsageError {
  * Returns the waiting containers that use one of the application's images, or whose pod is named in
  * `obstacle`, such as a pod created by an operator.
  */
-async function waitingContainers(
+async function listWaitingContainers(
   { api, test }: Session,
   obstacle: string,
 ): Promise<(ContainerStateWaiting & { image: string })[]> {

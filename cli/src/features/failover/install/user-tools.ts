@@ -23,7 +23,7 @@ export const toolCommands = {
 
 const notInstalledCode = 127;
 const errorLengthMax = 2_000;
-const toolMsMax = 30 * 60_000;
+const toolTimeoutMs = 30 * 60_000;
 const pollIntervalMs = 100;
 
 export interface ToolCall {
@@ -76,10 +76,10 @@ async function* runDirectly(host: CommandHost, toolCall: ToolCall): AsyncGenerat
   const workingDirectory = host.resolvePath('.');
   const child = await host.world.processes.spawnInteractive({ command, args, env, workingDirectory });
   const kill = (): void => child.kill('SIGKILL');
-  const timer = host.world.timers.setTimeout(kill, toolMsMax);
+  const timer = host.world.timers.setTimeout(kill, toolTimeoutMs);
   toolCall.signal?.addEventListener('abort', kill);
   child.endInput();
-  const stderr = tailOf(child.stderr);
+  const stderr = readTail(child.stderr);
   try {
     yield* child.stdout;
     const { exitCode } = await child.exited;
@@ -93,7 +93,7 @@ async function* runDirectly(host: CommandHost, toolCall: ToolCall): AsyncGenerat
   }
 }
 
-async function tailOf(stream: AsyncIterable<Uint8Array>): Promise<string> {
+async function readTail(stream: AsyncIterable<Uint8Array>): Promise<string> {
   let text = '';
   for await (const chunk of stream) text = `${text}${Buffer.from(chunk)}`.slice(-errorLengthMax);
   return text;
@@ -107,7 +107,7 @@ async function* runInWrapper(host: CommandHost, folder: string, toolCall: ToolCa
   for (const [index, text] of toolCall.parameters.entries()) await writeSharedFile(String(index + 1), text);
   await writeSharedFile('request', toolCall.tool);
   for (let waitedMs = 0; !(await disk.exists(join(folder, 'code'))); waitedMs += pollIntervalMs) {
-    if (waitedMs >= toolMsMax) throw new ToolError(toolCall, null, 'it timed out');
+    if (waitedMs >= toolTimeoutMs) throw new ToolError(toolCall, null, 'it timed out');
     await timers.sleep(pollIntervalMs, toolCall.signal);
   }
   const code = Number(await readUserFile(disk, join(folder, 'code')));

@@ -48,7 +48,7 @@ export function chooseEntry(
     return hasName && (port === undefined || hasPort(entry.port, port));
   });
   const candidates = applyPreferences(matchingEntries, [
-    ...(path === undefined ? [] : [servesPath(matchingEntries, path)]),
+    ...(path === undefined ? [] : [preferLongestPath(matchingEntries, path)]),
     ...entryPointPreferences(objects, backends),
   ]);
   const [bestEntry] = applyPreferences(candidates, addressPreferences);
@@ -93,14 +93,14 @@ function entryPointPreferences(objects: readonly KubeObject[], backends: readonl
     .filter(({ kind }) => kind === 'HTTPRoute')
     .flatMap(({ spec }) => listOf(valueAt(spec, 'rules')))
     .flatMap((rule) => listOf(valueAt(rule, 'backendRefs')).map((backend) => valueAt(backend, 'name')));
-  const webhooks = objects
+  const webhookServices = objects
     .flatMap((object) => listOf(object.webhooks))
     .map((webhook) => valueAt(webhook, 'clientConfig', 'service', 'name'));
   const servesUsers = ({ service }: Backend): boolean =>
-    !webhooks.includes(service.metadata.name) && !service.spec?.ports?.every(isAuxiliary);
+    !webhookServices.includes(service.metadata.name) && !service.spec?.ports?.every(isAuxiliary);
   // Calls from a load generator, an exporter or a webhook do not make a Service a dependency.
-  const servers = backends.filter(servesUsers).flatMap(({ workloads }) => workloads);
-  const dependencies = backends.filter(({ callers }) => callers.some((caller) => servers.includes(caller)));
+  const servingWorkloads = backends.filter(servesUsers).flatMap(({ workloads }) => workloads);
+  const dependencies = backends.filter(({ callers }) => callers.some((caller) => servingWorkloads.includes(caller)));
   return [
     ({ route, service }) => route !== undefined || gatewayBackends.includes(service.metadata.name),
     (entry) => servesUsers(entry) && !isAuxiliary(entry.port),
@@ -122,7 +122,7 @@ const addressPreferences: readonly Preference[] = [
   ({ route }) => route?.path === '/',
 ];
 
-function servesPath(entries: readonly EntryPoint[], path: string): Preference {
+function preferLongestPath(entries: readonly EntryPoint[], path: string): Preference {
   const matchLength = ({ route }: EntryPoint): number =>
     route && path.startsWith(route.path) ? route.path.length : 0;
   const longestMatch = Math.max(...entries.map(matchLength));

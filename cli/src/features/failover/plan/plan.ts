@@ -15,7 +15,7 @@ import { objectsWithoutCrd } from '../install/unknown-kinds.js';
 import { chooseEntry } from './entry.js';
 import { buildProbePolicies, buildProbe } from './probe.js';
 import { findSources } from './sources.js';
-import { findBackends, runningWorkloads, workloadsBehind } from './topology.js';
+import { findBackends, runningWorkloads, orderWorkloads } from './topology.js';
 
 /**
  * Twice the probe's default timeout, because pods that start on the same machine can delay a healthy response
@@ -56,10 +56,10 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
   const objects = manifestObjects.map((object) => withDefaultNamespace(object, namespace));
   const backends = findBackends(objects);
   const entry = chooseEntry(objects, backends, request.entry);
-  const workloads = workloadsBehind(entry, backends);
-  const unknown = objectsWithoutCrd(objects);
+  const workloads = orderWorkloads(entry, backends);
+  const unknownObjects = objectsWithoutCrd(objects);
   const toPlanPath = (path: string): string => (path === '-' ? path : relative(request.planFolder, path) || '.');
-  const settings = {
+  const chartSettings = {
     ...(request.values.length > 0 && { values: request.values.map(toPlanPath) }),
     ...(request.set.length > 0 && { set: request.set }),
   };
@@ -70,12 +70,12 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
     ...(namespace !== 'default' && { namespace }),
     manifests: [
       ...selectedSources.map(({ type, path }) =>
-        type === 'chart' ? { chart: toPlanPath(path), ...settings } : toPlanPath(path),
+        type === 'chart' ? { chart: toPlanPath(path), ...chartSettings } : toPlanPath(path),
       ),
       ...request.manifests.map(toPlanPath),
       ...policies,
     ],
-    ...(unknown.length > 0 && { skipUnknownKinds: true }),
+    ...(unknownObjects.length > 0 && { skipUnknownKinds: true }),
     workload: unique(
       workloads.map(({ kind, metadata }) =>
         [
@@ -87,11 +87,11 @@ export async function derivePlan(context: ManifestContext, request: PlanRequest)
     ),
     client: { ...buildProbe(entry, namespace), timeout: probeTimeout },
   };
-  const untested = runningWorkloads(objects).filter((workload) => !workloads.includes(workload));
+  const untestedWorkloads = runningWorkloads(objects).filter((workload) => !workloads.includes(workload));
   return [
     readableYaml(plan, { isOneLine: (key, value) => key !== '' && JSON.stringify(value).length < 90 }),
-    formatComment('Not targeted, because no Service selects them', untested.map(titleOf)),
-    formatComment('Skipped unless the cluster has their CRDs', unknown.map(titleOf)),
+    formatComment('Not targeted, because no Service selects them', untestedWorkloads.map(titleOf)),
+    formatComment('Skipped unless the cluster has their CRDs', unknownObjects.map(titleOf)),
     formatComment('Not installed, because they are patches or variants', [...patches, ...variants].map(toPlanPath)),
     formatComment('Added so that the probe can connect', policies.map(titleOf)),
   ].join('');
@@ -123,12 +123,12 @@ async function readSources(
 function isVariant(source: Source, sources: readonly Source[], app: string): boolean {
   const isTopLevel = ({ type, path }: Source): boolean =>
     path === app || (type === 'file' && dirname(path) === app);
-  const workloadsOf = ({ objects }: Source): string[] =>
+  const workloadNames = ({ objects }: Source): string[] =>
     objects
       .filter((object) => isWorkload(object) || object.kind.startsWith('Replica'))
       .map(({ metadata }) => metadata.name);
-  const topLevelNames = sources.filter(isTopLevel).flatMap(workloadsOf);
-  return !isTopLevel(source) && workloadsOf(source).some((name) => topLevelNames.includes(name));
+  const topLevelNames = sources.filter(isTopLevel).flatMap(workloadNames);
+  return !isTopLevel(source) && workloadNames(source).some((name) => topLevelNames.includes(name));
 }
 
 /**

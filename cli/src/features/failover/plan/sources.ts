@@ -33,7 +33,7 @@ export interface Sources {
 export async function findSources(disk: Disk, path: string): Promise<Sources> {
   const root = await detectSource(disk, path);
   if (root.type !== 'folder') return { sources: [root], patches: [], alternatives: [] };
-  const foundSources = await walk(disk, path);
+  const foundSources = await walkFolders(disk, path);
   const includesByFolder = new Map<string, string[]>();
   for (const { type, path } of foundSources) {
     if (type === 'kustomization') includesByFolder.set(path, await readIncludedPaths(disk, path));
@@ -53,7 +53,7 @@ export async function findSources(disk: Disk, path: string): Promise<Sources> {
   return { sources, patches, alternatives };
 }
 
-async function walk(disk: Disk, root: string): Promise<ManifestSource[]> {
+async function walkFolders(disk: Disk, root: string): Promise<ManifestSource[]> {
   const foundSources: ManifestSource[] = [];
   const visit = async (path: string, depth: number): Promise<void> => {
     const entryNames = await listFolder(disk, path).catch(ignoreInaccessible);

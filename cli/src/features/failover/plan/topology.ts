@@ -49,7 +49,7 @@ export function findBackends(objects: readonly KubeObject[]): Backend[] {
  * Lists the entry point's workloads first, then their dependencies, then all other workloads that have a
  * Service.
  */
-export function workloadsBehind(entry: Backend, backends: readonly Backend[]): KubeObject[] {
+export function orderWorkloads(entry: Backend, backends: readonly Backend[]): KubeObject[] {
   const reachedWorkloads = new Set(entry.workloads);
   for (const caller of reachedWorkloads) {
     const dependencies = backends.filter(({ callers }) => callers.includes(caller));
@@ -62,14 +62,14 @@ function mentionedHosts(workload: KubeObject, objects: readonly KubeObject[]): S
   const template = podTemplateOf(workload);
   const containers = containersOf(template);
   const referencesJson = jsonText([template.spec?.volumes, containers.map(({ env, envFrom }) => [env, envFrom])]);
-  const used = objects.filter(
+  const referencedObjects = objects.filter(
     ({ metadata }) =>
       metadata.namespace === workload.metadata.namespace && referencesJson.includes(`"${metadata.name}"`),
   );
   const configValues = [
     ...containers.flatMap(({ command, args, env }) => [command, args, env?.map(({ value }) => value)].flat()),
-    ...ofKind(used, 'ConfigMap').flatMap(({ data }) => Object.values(data ?? {})),
-    ...ofKind(used, 'Secret').flatMap(({ data, stringData }) => [
+    ...ofKind(referencedObjects, 'ConfigMap').flatMap(({ data }) => Object.values(data ?? {})),
+    ...ofKind(referencedObjects, 'Secret').flatMap(({ data, stringData }) => [
       ...Object.values(stringData ?? {}),
       ...Object.values(data ?? {}).map((value) => Buffer.from(value ?? '', 'base64').toString()),
     ]),

@@ -47,7 +47,7 @@ function explain(report: TestReport, group: readonly [CauseOccurrence, ...CauseO
   const [{ row, cause }] = group;
   const rows = report.cases.map(({ id }) => id).filter((id) => group.some((item) => item.row.id === id));
   const isInOriginalRun = group.some((item) => report.cases.includes(item.row));
-  const title = titleOf(cause);
+  const title = causeTitle(cause);
   const parts = causeSections({
     ...cause,
     symptom: rows.length > 1 ? `In ${row.id}: ${cause.symptom}` : cause.symptom,
@@ -60,7 +60,7 @@ function explain(report: TestReport, group: readonly [CauseOccurrence, ...CauseO
   };
 }
 
-export function titleOf({ id, workload, certainty }: Cause): string {
+export function causeTitle({ id, workload, certainty }: Cause): string {
   const text = `${workload ? `${workload.kind} ${workload.name}: ` : ''}${causeTitles[id]}`;
   return `${text.charAt(0).toUpperCase()}${text.slice(1)}${certainty === 'likely' ? ' (likely)' : ''}`;
 }
@@ -89,9 +89,9 @@ function patchStatus(
   const isApplied = ({ target, spec }: Change): boolean =>
     patches.some((patch) => isSameObject(target, patch.target) && includesChange(patch, spec));
   if (!changes.some(isApplied)) return `${files} (another cause has replaced this change)`;
-  const tried = reruns.filter(({ id }) => rows.includes(id));
-  if (tried.length === 0) return `${files} (not tested)`;
-  const passedRowIds = rows.filter((id) => tried.some((row) => row.id === id && row.verdict === 'passed'));
+  const rerunRows = reruns.filter(({ id }) => rows.includes(id));
+  if (rerunRows.length === 0) return `${files} (not tested)`;
+  const passedRowIds = rows.filter((id) => rerunRows.some((row) => row.id === id && row.verdict === 'passed'));
   if (passedRowIds.length === rows.length) return `${files} (verified)`;
   return `${files} (not verified: ${passedRowIds.length === 0 ? 'no rerun' : `only ${passedRowIds.join(', ')}`} passed)`;
 }

@@ -12,22 +12,22 @@ const latencyPanel = { base: plot.bottom, height: 66 };
 const tickSeconds = [1, 2, 5, 10, 30, 60, 300, 1_800];
 const ticksMax = 12;
 
-type Scale = (timeMs: number) => number;
+type TimeScale = (timeMs: number) => number;
 
 export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefined {
   const [firstBucket] = timeline;
   if (firstBucket === undefined) return undefined;
   const span = { fromMs: firstBucket.fromMs, toMs: (timeline.at(-1) ?? firstBucket).toMs };
-  const x: Scale = (timeMs) => plot.left + (plot.width * (timeMs - span.fromMs)) / (span.toMs - span.fromMs);
+  const timeToX: TimeScale = (timeMs) => plot.left + (plot.width * (timeMs - span.fromMs)) / (span.toMs - span.fromMs);
   const chart = element(
     'svg',
     { viewBox: '0 0 1100 246', role: 'img', 'aria-label': "The client's operations and latency over time" },
     ...faults.map((fault) =>
-      drawBar('fault', x, fault, { base: plot.bottom, height: plot.bottom - plot.top, title: fault.text }),
+      drawBar('fault', timeToX, fault, { base: plot.bottom, height: plot.bottom - plot.top, title: fault.text }),
     ),
-    ...drawOperationBars(timeline, x, firstBucket.toMs - firstBucket.fromMs),
-    ...drawLatencyBars(timeline, x),
-    ...timeAxis(span, faults[0]?.fromMs ?? span.fromMs, x),
+    ...drawOperationBars(timeline, timeToX, firstBucket.toMs - firstBucket.fromMs),
+    ...drawLatencyBars(timeline, timeToX),
+    ...drawTimeAxis(span, faults[0]?.fromMs ?? span.fromMs, timeToX),
   );
   const legend = Object.entries({
     ok: 'succeeded',
@@ -47,17 +47,17 @@ export function chartMarkup({ timeline, faults }: CaseResult): Markup | undefine
   );
 }
 
-function drawOperationBars(timeline: readonly Bucket[], x: Scale, bucketMs: number): Markup[] {
+function drawOperationBars(timeline: readonly Bucket[], timeToX: TimeScale, bucketMs: number): Markup[] {
   const countMax = Math.max(1, ...timeline.map(({ succeeded, errors }) => succeeded + errors));
   const { base } = operationsPanel;
-  const unit = operationsPanel.height / countMax;
+  const heightPerOperation = operationsPanel.height / countMax;
   const bars = timeline.flatMap((bucket) => {
     const { succeeded, errors } = bucket;
     return [
-      drawBar('ok', x, bucket, { base, height: succeeded * unit, title: `${succeeded} succeeded` }),
-      drawBar('error', x, bucket, {
-        base: base - succeeded * unit,
-        height: errors * unit,
+      drawBar('ok', timeToX, bucket, { base, height: succeeded * heightPerOperation, title: `${succeeded} succeeded` }),
+      drawBar('error', timeToX, bucket, {
+        base: base - succeeded * heightPerOperation,
+        height: errors * heightPerOperation,
         title: `${errors} failed or unknown`,
       }),
     ];
@@ -71,13 +71,13 @@ function drawOperationBars(timeline: readonly Bucket[], x: Scale, bucketMs: numb
   ];
 }
 
-function drawLatencyBars(timeline: readonly Bucket[], x: Scale): Markup[] {
+function drawLatencyBars(timeline: readonly Bucket[], timeToX: TimeScale): Markup[] {
   if (timeline.every(({ latencyMaxMs }) => latencyMaxMs === null))
     return drawFrame(latencyPanel, { name: 'No latency was reported', maximum: '' });
   const slowestMs = Math.max(1, ...timeline.map(({ latencyMaxMs }) => latencyMaxMs ?? 0));
   const bars = timeline.map((bucket) => {
     const ms = bucket.latencyMaxMs ?? 0;
-    return drawBar('latency', x, bucket, {
+    return drawBar('latency', timeToX, bucket, {
       base: latencyPanel.base,
       height: (latencyPanel.height * ms) / slowestMs,
       title: humanDuration(ms),
@@ -91,15 +91,15 @@ function drawLatencyBars(timeline: readonly Bucket[], x: Scale): Markup[] {
 
 function drawBar(
   name: string,
-  x: Scale,
+  timeToX: TimeScale,
   { fromMs, toMs }: Period,
   { base, height, title }: { base: number; height: number; title: string },
 ): Markup {
   if (height === 0) return '';
   const visibleHeight = Math.max(height, 1.5);
-  const width = Math.max(2, x(toMs) - x(fromMs) - 1);
+  const width = Math.max(2, timeToX(toMs) - timeToX(fromMs) - 1);
   const box = {
-    x: x(fromMs).toFixed(1),
+    x: timeToX(fromMs).toFixed(1),
     y: (base - visibleHeight).toFixed(1),
     width: width.toFixed(1),
     height: visibleHeight.toFixed(1),
@@ -119,7 +119,7 @@ function drawFrame(
   ];
 }
 
-function timeAxis({ fromMs, toMs }: Period, originMs: number, x: Scale): Markup[] {
+function drawTimeAxis({ fromMs, toMs }: Period, originMs: number, timeToX: TimeScale): Markup[] {
   const stepMs =
     1_000 * (tickSeconds.find((seconds) => seconds * 1_000 * ticksMax >= toMs - fromMs) ?? 3_600);
   const ticks: Markup[] = [];
@@ -127,7 +127,7 @@ function timeAxis({ fromMs, toMs }: Period, originMs: number, x: Scale): Markup[
     ticks.push(
       element(
         'text',
-        { x: x(originMs + ms).toFixed(1), y: plot.bottom + 18, 'text-anchor': 'middle' },
+        { x: timeToX(originMs + ms).toFixed(1), y: plot.bottom + 18, 'text-anchor': 'middle' },
         `${ms / 1_000} s`,
       ),
     );

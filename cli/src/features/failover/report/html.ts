@@ -1,4 +1,4 @@
-import { renderHtmlDocument, savedIncident } from '@kubelab/history/incident-file';
+import { renderHtmlDocument, savedIncidentMarkup } from '@kubelab/history/incident-file';
 import { element, type Markup } from '@kubelab/history/incident-markup';
 import type { Incident } from '@kubelab/history/incidents';
 import { formatLimits } from '../client/limits.js';
@@ -9,11 +9,11 @@ import {
   type Explanation,
   explainCauses,
   strictWarnings,
-  titleOf,
+  causeTitle,
   trialSummary,
 } from './causes.js';
 import { chartMarkup } from './chart.js';
-import { cellsOf, detailsOf, headings, legend, totalsOf } from './summary.js';
+import { cellsOf, detailsOf, headings, legend, formatTotals } from './summary.js';
 
 const styles = `
 .case { margin-top: 14px; padding: 14px 18px; overflow-x: auto; }
@@ -51,7 +51,7 @@ export function htmlReport(report: TestReport): string {
       'header',
       { class: 'story-heading' },
       element('h1', {}, title),
-      element('p', {}, `Failover test: ${totalsOf(report)}`),
+      element('p', {}, `Failover test: ${formatTotals(report)}`),
     ),
     element(
       'section',
@@ -60,7 +60,7 @@ export function htmlReport(report: TestReport): string {
         'table',
         {},
         element('tr', {}, ...headings.map((text) => element('th', {}, text))),
-        ...cases.map(tableRow),
+        ...cases.map(renderRow),
       ),
       element('p', {}, legend),
       ...renderParagraphs(error === undefined ? [] : [error], 'verdict-failed'),
@@ -78,7 +78,7 @@ export function htmlReport(report: TestReport): string {
   return renderHtmlDocument({ title, body, styles });
 }
 
-function tableRow(result: CaseResult): Markup {
+function renderRow(result: CaseResult): Markup {
   const cells = cellsOf(result);
   return element(
     'tr',
@@ -142,7 +142,7 @@ function caseMarkup(result: CaseResult): Markup {
     element('h2', {}, `${id}: `, element('span', { class: `verdict-${verdict}` }, cellsOf(result).at(-1))),
     ...renderParagraphs(faults.map(({ text }) => text)),
     ...renderParagraphs(failures, 'verdict-failed'),
-    ...renderParagraphs(causes.map(titleOf)),
+    ...renderParagraphs(causes.map(causeTitle)),
     ...renderParagraphs(strictWarnings(result), 'case-note'),
     chartMarkup(result),
     ...renderParagraphs([...detailsOf(result), ...(limits === '' ? [] : [`Limits: ${limits}`])]),
@@ -157,7 +157,7 @@ function caseMarkup(result: CaseResult): Markup {
 }
 
 function incidentMarkup(incident: Incident, prefix: string): Markup {
-  const report = element('div', { class: 'story' }, ...savedIncident(incident, { all: false }));
+  const report = element('div', { class: 'story' }, ...savedIncidentMarkup(incident, { all: false }));
   return renderCollapsible(`Incident ${incident.id}: ${incident.title}`, withAnchorPrefix(report, prefix));
 }
 

@@ -1,6 +1,6 @@
 import { element, htmlOf, type Markup } from '@kubelab/history/incident-markup';
 import type { CaseResult, TestReport } from '../contract.js';
-import { causeSections, strictWarnings, titleOf } from './causes.js';
+import { causeSections, strictWarnings, causeTitle } from './causes.js';
 import { cellsOf, countVerdicts, detailsOf, headings } from './summary.js';
 
 /** XML 1.0 cannot hold these characters, not even as character references. */
@@ -21,26 +21,26 @@ export function junitReport(report: TestReport): string {
       failures: countVerdicts(report, 'failed'),
       errors: setupErrors.length,
       skipped: countVerdicts(report, 'skipped'),
-      time: secondsOf(cases),
+      time: totalSeconds(cases),
     },
     ...setupErrors,
-    ...cases.map((result) => testCase(report, result)),
+    ...cases.map((result) => renderTestCase(report, result)),
     element('system-out', {}, notes.join('\n')),
   );
   return `<?xml version="1.0" encoding="UTF-8"?>\n${htmlOf(element('testsuites', {}, suite)).replace(forbiddenCharacters, '\ufffd')}\n`;
 }
 
 /** Each `<testcase>` also includes the report-level notes, because some CI systems show only test cases. */
-function testCase(report: TestReport, result: CaseResult): Markup {
+function renderTestCase(report: TestReport, result: CaseResult): Markup {
   const { id, verdict, failures, notes, output, rerun, causes = [] } = result;
   const explanations = causes.flatMap((cause) => [
-    titleOf(cause),
+    causeTitle(cause),
     ...causeSections(cause).map((part) => `  ${part.join(': ')}`),
   ]);
   const cells = cellsOf(result).map((cell, index) => `${headings[index]}: ${cell}`);
   return element(
     'testcase',
-    { classname: report.title, name: id, time: secondsOf([result]) },
+    { classname: report.title, name: id, time: totalSeconds([result]) },
     verdict === 'skipped' ? element('skipped', {}) : undefined,
     verdict === 'failed'
       ? element(
@@ -57,6 +57,6 @@ function testCase(report: TestReport, result: CaseResult): Markup {
   );
 }
 
-function secondsOf(cases: readonly CaseResult[]): string {
+function totalSeconds(cases: readonly CaseResult[]): string {
   return (cases.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0) / 1_000).toFixed(3);
 }

@@ -2,7 +2,7 @@
 import type { Patch, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import { comparisonTable, explainCauses, strictWarnings, trialSummary } from './causes.js';
-import { cellsOf, headings, totalsOf } from './summary.js';
+import { cellsOf, headings, formatTotals } from './summary.js';
 
 export function markdownReport(report: TestReport): string {
   const { title, cases, error, notes, fixes } = report;
@@ -10,9 +10,9 @@ export function markdownReport(report: TestReport): string {
     [...row.failures, ...strictWarnings(row), ...row.notes].map((text) => `${row.id}: ${text}`),
   );
   const blocks = [
-    `## ${escapeMarkdown(title)}: ${totalsOf(report)}`,
+    `## ${escapeMarkdown(title)}: ${formatTotals(report)}`,
     error === undefined ? '' : `**Error:** ${escapeMarkdown(error)}`,
-    table([headings, ...cases.map(cellsOf)]),
+    renderTable([headings, ...cases.map(cellsOf)]),
     ...explainCauses(report).flatMap(({ title, rows, parts }, index) => [
       `### ${index + 1}. ${escapeMarkdown(title)}`,
       [['Rows', rows.join(', ')] as const, ...parts]
@@ -20,7 +20,7 @@ export function markdownReport(report: TestReport): string {
         .join('\n'),
     ]),
     ...trialSummary(report).map((text) => `### Patches\n\n${escapeMarkdown(text)}`),
-    table(comparisonTable(report)),
+    renderTable(comparisonTable(report)),
     renderCollapsible('Patch files', (fixes?.patches ?? []).map(renderPatch).join('\n\n')),
     renderCollapsible(
       'Failures and notes',
@@ -35,7 +35,7 @@ function escapeMarkdown(text: string): string {
   return text.replace(/[\s\p{Cc}]+/gu, ' ').replace(/[\\`*_[\]<|~&#$@]|:(?=\/\/)/g, '\\$&');
 }
 
-function table([columnNames, ...rows]: readonly (readonly string[])[]): string {
+function renderTable([columnNames, ...rows]: readonly (readonly string[])[]): string {
   if (columnNames === undefined) return '';
   return [columnNames, columnNames.map(() => '---'), ...rows]
     .map((cells) => `| ${cells.map(escapeMarkdown).join(' | ')} |`)

@@ -22,15 +22,15 @@ export const legend =
 export function cellsOf(row: CaseResult): string[] {
   const { id, figures, replicas } = row;
   const verdictCell = verdictText(row);
-  const total = replicas.reduce((sum, workload) => sum + workload.total, 0);
-  const tested = total === 0 ? '-' : `${replicas.flatMap((workload) => workload.tested).length} of ${total}`;
-  if (figures === null) return [id, tested, '-', '-', '-', '-', '-', verdictCell];
+  const replicaCount = replicas.reduce((sum, workload) => sum + workload.total, 0);
+  const replicasCell = replicaCount === 0 ? '-' : `${replicas.flatMap((workload) => workload.tested).length} of ${replicaCount}`;
+  if (figures === null) return [id, replicasCell, '-', '-', '-', '-', '-', verdictCell];
   const { succeeded, errorRate, latencyP99Ms, recoveryMs, lostWrites, acknowledgedWrites } = figures;
   const errorCount = figures.failed + figures.unknown;
   const lostWritesCell = lostWrites === null ? 'unknown' : `${lostWrites}/${acknowledgedWrites}`;
   return [
     id,
-    tested,
+    replicasCell,
     humanDuration(figures.outageMs),
     `${errorCount}/${errorCount + succeeded}${errorRate ? ` (${percentText(errorRate)})` : ''}`,
     latencyP99Ms === null ? '-' : humanDuration(latencyP99Ms),
@@ -64,7 +64,7 @@ export function countVerdicts({ cases }: TestReport, verdict: CaseResult['verdic
   return cases.filter((result) => result.verdict === verdict).length;
 }
 
-export function totalsOf(report: TestReport): string {
-  const skipped = countVerdicts(report, 'skipped');
-  return `${countVerdicts(report, 'passed')} passed, ${countVerdicts(report, 'failed')} failed${skipped > 0 ? `, ${skipped} skipped` : ''}`;
+export function formatTotals(report: TestReport): string {
+  const skippedCount = countVerdicts(report, 'skipped');
+  return `${countVerdicts(report, 'passed')} passed, ${countVerdicts(report, 'failed')} failed${skippedCount > 0 ? `, ${skippedCount} skipped` : ''}`;
 }

@@ -2,7 +2,7 @@ import { columns, styled, type Terminal } from '@kubelab/terminal';
 import type { CaseResult, TestReport } from '../contract.js';
 import { patchText } from '../fixes/patches.js';
 import { comparisonTable, type Explanation, explainCauses, strictWarnings, trialSummary } from './causes.js';
-import { cellsOf, detailsOf, headings, totalsOf } from './summary.js';
+import { cellsOf, detailsOf, headings, formatTotals } from './summary.js';
 
 const widthMax = 110;
 const labelWidth = 11;
@@ -28,7 +28,7 @@ export function reportLines(
     tableLines(terminal, [headings, ...cases.map(cellsOf)]),
     tableLines(terminal, comparisonTable(report)),
     [
-      styled(terminal, verdict === 'passed' ? 'green' : 'red', `${title}: ${totalsOf(report)}`),
+      styled(terminal, verdict === 'passed' ? 'green' : 'red', `${title}: ${formatTotals(report)}`),
       ...trialSummary(report),
       ...(failedCase !== undefined && cases.length > 1 ? [`To rerun one row: ${failedCase.rerun}`] : []),
     ],

@@ -64,14 +64,14 @@ export function recoveryState(
   expectations: Pick<Expectations, 'limits'>,
 ): 'recovered' | 'overdue' | 'pending' {
   const gaps = disturbancesOf(operations, fault.toMs).filter(({ toMs }) => toMs > fault.fromMs);
-  const sinceMs = gaps.at(-1)?.toMs ?? fault.fromMs;
+  const healthySinceMs = gaps.at(-1)?.toMs ?? fault.fromMs;
   // A connection pool may retry a dead replica periodically. To avoid mistaking the pause between retries for
   // a recovery, wait for twice the longest pause.
   const longestPauseMs = gaps.reduce((longestMs, gap, index) => Math.max(longestMs, gap.fromMs - (gaps[index - 1] ?? gap).toMs), 0);
   const requiredHealthyMs = Math.max(recoveredAfterMs, Math.min(2 * longestPauseMs, holdMsMin));
-  if (sinceMs > recoveryDeadlineMs(fault, expectations)) return 'overdue';
-  const hasEnoughSuccesses = (operations.at(-recoveredOperationsMin)?.timeMs ?? 0) >= sinceMs;
-  return hasEnoughSuccesses && fault.toMs - sinceMs >= requiredHealthyMs ? 'recovered' : 'pending';
+  if (healthySinceMs > recoveryDeadlineMs(fault, expectations)) return 'overdue';
+  const hasEnoughSuccesses = (operations.at(-recoveredOperationsMin)?.timeMs ?? 0) >= healthySinceMs;
+  return hasEnoughSuccesses && fault.toMs - healthySinceMs >= requiredHealthyMs ? 'recovered' : 'pending';
 }
 
 /**

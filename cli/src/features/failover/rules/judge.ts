@@ -3,7 +3,7 @@
  * (docs/tasks/failover.md). Pure. The rules about pods are checked while they run, in run/recovery.ts.
  */
 import { humanDuration } from '@kubelab/chaos';
-import { effectiveLimits, unmetLimits } from '../client/limits.js';
+import { effectiveLimits, describeUnmetLimits } from '../client/limits.js';
 import type { Operation } from '../client/log.js';
 import { type Gap, findGaps, healthyMs, stallMs } from '../client/metrics.js';
 import type { ClientMetrics, Expectations, FaultKind, FaultPeriod, Period, Violation } from '../contract.js';
@@ -144,7 +144,7 @@ export function judgeData(metrics: ClientMetrics, { limits }: Expectations): Vio
   const { lostWrites, refusedValues, unwrittenValues } = metrics;
   const lostWritesMax = effectiveLimits(metrics, limits).lostWrites;
   const texts = [
-    ...(lostWritesMax === undefined ? [] : unmetLimits(metrics, { lostWrites: lostWritesMax })),
+    ...(lostWritesMax === undefined ? [] : describeUnmetLimits(metrics, { lostWrites: lostWritesMax })),
     ...(refusedValues ? [`values that were read although their write had failed: ${refusedValues}`] : []),
     ...(unwrittenValues ? [`values that were read but never written: ${unwrittenValues}`] : []),
   ];

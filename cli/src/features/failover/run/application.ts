@@ -48,7 +48,7 @@ export function workloadText({ kind, name }: ObjectName): string {
   return `${kind.kind.toLowerCase()}/${name}`;
 }
 
-export async function workloadPods(session: Session, name: ObjectName, target?: string): Promise<Pod[]> {
+export async function listWorkloadPods(session: Session, name: ObjectName, target?: string): Promise<Pod[]> {
   const workload = await readWorkload(session, name).catch(ignoreNotFound);
   return workload === undefined ? [] : listOwnedPods(session, workload, target);
 }
@@ -56,7 +56,7 @@ export async function workloadPods(session: Session, name: ObjectName, target?: 
 /** The pods of the workloads under test, and of all other workloads in the manifests. */
 export async function listApplicationPods(session: Session): Promise<Pod[]> {
   const workloadNames = requiredWorkloads(session).filter(({ kind }) => kind.kind !== 'Job');
-  return (await Promise.all(workloadNames.map((name) => workloadPods(session, name)))).flat();
+  return (await Promise.all(workloadNames.map((name) => listWorkloadPods(session, name)))).flat();
 }
 
 function requiredWorkloads({ test }: Session): ObjectName[] {

@@ -2,15 +2,15 @@ import type { Pod } from '@kubelab/api';
 import { formatDuration } from '@kubelab/chaos';
 import { redactText } from '@kubelab/telemetry/redaction';
 import { EvidenceFeed, findService } from '../client/evidence.js';
-import { effectiveLimits, unmetLimits } from '../client/limits.js';
-import { type Gap, findGaps, healthyMs, computeClientMetrics, timelineOf } from '../client/metrics.js';
-import { excerptOf, type Redact, redactLines, createRedactor, shorten } from '../client/output.js';
+import { effectiveLimits, describeUnmetLimits } from '../client/limits.js';
+import { type Gap, findGaps, healthyMs, computeClientMetrics, buildTimeline } from '../client/metrics.js';
+import { excerptOf, type Redact, redactLines, createRedactor, truncateLine } from '../client/output.js';
 import { RunningClient } from '../client/running-client.js';
 import type { CaseResult, ClientMetrics, ClientSpec, TestCase } from '../contract.js';
 import { detectionNotes, judgeData, judgeOperations } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session, TestFailure } from '../session.js';
-import { applicationObstacle, chooseClientNode, workloadPods } from './application.js';
+import { applicationObstacle, chooseClientNode, listWorkloadPods } from './application.js';
 import { FaultPhase } from './exercise.js';
 import { recordFailures, emptyFindings, healingNotes, unexpectedValueNotes, unnoticedMisses } from './findings.js';
 import type { Installation } from './installation.js';
@@ -50,7 +50,7 @@ export class CaseRun {
     const limits = effectiveLimits(figures, this.#case.limits);
     const { violations, replicas } = this.#findings;
     const failures = [
-      ...(figures === null ? [] : unmetLimits(figures, limits)),
+      ...(figures === null ? [] : describeUnmetLimits(figures, limits)),
       ...this.#findings.failures,
       ...(isStrict ? violations.map(({ text }) => text) : []),
       ...unnoticedMisses(this.#findings.missedFaults, this.#gaps),
@@ -123,25 +123,25 @@ export class CaseRun {
   }
 
   async #runFaultPhase(client: RunningClient, victim: Pod | undefined): Promise<void> {
-    const startedMs = this.#nowMs();
+    const startedAtMs = this.#nowMs();
     // The application is checked again, because a kubelet may be late in reporting the effects of the
     // previous case's fault.
-    const unhealthy = await pollUntilClear(
+    const unhealthyReason = await pollUntilClear(
       this.#session,
-      async () => (await client.whyUnhealthy(startedMs)) ?? applicationObstacle(this.#session),
+      async () => (await client.whyUnhealthy(startedAtMs)) ?? applicationObstacle(this.#session),
     );
-    if (unhealthy !== undefined)
-      throw new RuleFailure('decided', `not healthy before the fault: ${unhealthy}`);
-    await this.#startEvidence(client, victim);
+    if (unhealthyReason !== undefined)
+      throw new RuleFailure('decided', `not healthy before the fault: ${unhealthyReason}`);
+    await this.#startEvidenceFeed(client, victim);
     this.#faultPhase = new FaultPhase(this.#session, this.#case, client, this.#findings);
     await this.#faultPhase.run();
   }
 
-  async #startEvidence({ log }: RunningClient, victim: Pod | undefined): Promise<void> {
+  async #startEvidenceFeed({ log }: RunningClient, victim: Pod | undefined): Promise<void> {
     const session = this.#session;
     const { workload, client } = session.test;
     if (!client?.printsOperations) return;
-    const pod = victim ?? (workload && (await workloadPods(session, workload))[0]);
+    const pod = victim ?? (workload && (await listWorkloadPods(session, workload))[0]);
     const service = await findService(session, pod);
     if (service === undefined)
       session.warn(
@@ -158,7 +158,7 @@ export class CaseRun {
     // Discard the recovery time if the client never recovered, because its last operation may have succeeded
     // by chance.
     if (metrics !== null && neverRecovered) metrics = { ...metrics, recoveryMs: null };
-    this.#measurements = { figures: metrics, timeline: timelineOf(log.operations, endedAtMs) };
+    this.#measurements = { figures: metrics, timeline: buildTimeline(log.operations, endedAtMs) };
     this.#gaps = findGaps(log.operations, endedAtMs);
     if (!neverRecovered) notes.push(...healingNotes(this.#gaps, this.#findings));
     if (metrics === null) return;
@@ -178,7 +178,7 @@ export class CaseRun {
 function redactMetrics(metrics: ClientMetrics, redact: Redact): ClientMetrics {
   return {
     ...metrics,
-    lostValues: metrics.lostValues.map((value) => shorten(redact(value))),
-    errors: metrics.errors.map(({ message, count }) => ({ message: shorten(redact(message)), count })),
+    lostValues: metrics.lostValues.map((value) => truncateLine(redact(value))),
+    errors: metrics.errors.map(({ message, count }) => ({ message: truncateLine(redact(message)), count })),
   };
 }

@@ -29,7 +29,7 @@ export class ClusterCache {
       this.#cache = await openImageCache(host, settings);
       await new ImageStore(host.world, imageStorePath(dataDirectory)).bindCache(this.#cache.binding);
       await copySelfTests(host, {
-        from: this.#selfTestsIn(this.#cache),
+        from: this.#cachedSelfTestRecord(this.#cache),
         to: selfTestRecordOf(dataDirectory),
       });
     } catch (error) {
@@ -40,7 +40,7 @@ export class ClusterCache {
   async saveSelfTests(): Promise<void> {
     if (this.#cache === undefined) return;
     const { host, dataDirectory } = this.#options;
-    const records = { from: selfTestRecordOf(dataDirectory), to: this.#selfTestsIn(this.#cache) };
+    const records = { from: selfTestRecordOf(dataDirectory), to: this.#cachedSelfTestRecord(this.#cache) };
     await copySelfTests(host, records).catch((error) => this.#warn(messageOf(error)));
   }
 
@@ -50,7 +50,7 @@ export class ClusterCache {
     if (warning) this.#warn(warning);
   }
 
-  #selfTestsIn({ binding }: OpenCache): SelfTestRecord {
+  #cachedSelfTestRecord({ binding }: OpenCache): SelfTestRecord {
     return { path: `${binding.root}/self-tests.json`, directory: this.#options.parent };
   }
 

@@ -9,7 +9,7 @@ import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
 import { applicationObstacle, listApplicationPods, listReadyNodes } from './application.js';
 import { recordFailures, type Findings } from './findings.js';
-import { isCrashLooping, observePods, requireListening, type ServedPorts, servedPorts } from './recovery.js';
+import { isCrashLooping, observePods, requireListening, type ServedPorts, readServedPorts } from './recovery.js';
 import { runSteps } from './steps.js';
 import { faultKinds, runSuiteFault } from './suite.js';
 import { Targets } from './targets.js';
@@ -41,7 +41,7 @@ export class FaultPhase {
   /** Needs a healthy client. Rejects with TestFailure. */
   async run(): Promise<void> {
     const testCase = this.#case;
-    if (testCase.observationMs > 0) this.#servedPorts = await servedPorts(this.#session);
+    if (testCase.observationMs > 0) this.#servedPorts = await readServedPorts(this.#session);
     if (testCase.name === 'steps') {
       this.#faultedNodes = (await listReadyNodes(this.#session)).map(({ metadata }) => metadata.name);
       await recordFailures(this.#findings, () => runSteps(this.#session, testCase, this.#findings));
@@ -101,12 +101,12 @@ export class FaultPhase {
 
   async #awaitRecovery(): Promise<void> {
     const session = this.#session;
-    const startedMs = this.#nowMs();
+    const startedAtMs = this.#nowMs();
     let baselinePods: readonly Pod[] | undefined;
     let readySinceMs: number | undefined;
     const shouldGiveUp = async (): Promise<boolean> => {
       baselinePods ??= await listApplicationPods(session);
-      if (this.#nowMs() - startedMs < recoveryWindowMs) return false;
+      if (this.#nowMs() - startedAtMs < recoveryWindowMs) return false;
       return this.#hasFailed() || isCrashLooping(session, baselinePods);
     };
     const findObstacle = async (): Promise<string | undefined> => {
@@ -116,12 +116,12 @@ export class FaultPhase {
       readySinceMs = notReadyReason === undefined ? (readySinceMs ?? this.#nowMs()) : undefined;
       const currentObstacle = readySinceMs === undefined ? notReadyReason : await this.#client.whyUnhealthy(readySinceMs);
       if (currentObstacle !== undefined && session.test.isStrict && (await shouldGiveUp()))
-        throw this.#recoveryFailure(currentObstacle, startedMs);
+        throw this.#recoveryFailure(currentObstacle, startedAtMs);
       return currentObstacle;
     };
     const recoveryAllowanceMs = session.test.isStrict ? (this.#case.limits.recovery ?? 0) + 2 * healthyMs : 0;
     const obstacle = await pollUntilClear(session, findObstacle, Math.max(session.test.timeoutMs, recoveryAllowanceMs));
-    if (obstacle !== undefined) throw this.#recoveryFailure(obstacle, startedMs);
+    if (obstacle !== undefined) throw this.#recoveryFailure(obstacle, startedAtMs);
     this.hasRecovered = true;
   }
 

@@ -128,7 +128,7 @@ export function unnoticedMisses(misses: readonly FaultPeriod[], gaps: readonly G
  * Says why the fault of a scenario step is invalid: it hit the client, or was healed immediately. A network
  * link between the client and the application is a valid target.
  */
-export function stepFaultDefect(
+export function findStepFaultDefect(
   record: Pick<FaultRecord, 'text' | 'fault' | 'nodes' | 'pods'>,
   pods: readonly Pod[],
   lastedMs: number,

@@ -21,7 +21,7 @@ const historyTimeoutMs = 5_000;
  * The incident steps whose timers may differ from Kubernetes' defaults. The timers of other steps, such as
  * those of probes, come from the user's own manifests.
  */
-const shortenedSteps: readonly StepKind[] = ['node.lost', 'pod.evicted'];
+const clusterTimerSteps: readonly StepKind[] = ['node.lost', 'pod.evicted'];
 
 export async function withIncidents(
   { host, dataDirectory, test }: Session,
@@ -57,7 +57,7 @@ export async function withIncidents(
  * Calls `read` when history-0 has all records of a test case, or earlier if the case's incidents are
  * resolved.
  */
-export async function settledIncidents<T extends { readonly incidents: readonly Pick<Incident, 'state'>[] }>(
+export async function readSettledIncidents<T extends { readonly incidents: readonly Pick<Incident, 'state'>[] }>(
   { host: { world }, signal }: Session,
   testCase: { readonly toMs: number; readonly faults: readonly { readonly toMs: number }[] },
   read: () => Promise<T>,
@@ -102,7 +102,7 @@ async function retryNotes(history: HistoryClient, { fromMs, toMs }: CaseResult):
 function timingNotes(incidents: readonly Incident[]): string[] {
   const waits = incidents
     .flatMap(({ steps }) => steps)
-    .flatMap(({ kind, wait }) => (shortenedSteps.includes(kind) ? (wait ?? []) : []));
+    .flatMap(({ kind, wait }) => (clusterTimerSteps.includes(kind) ? (wait ?? []) : []));
   const notes = waits
     .filter(({ value, kubernetes }) => !kubernetes.startsWith(value))
     .map(

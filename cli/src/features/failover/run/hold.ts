@@ -15,7 +15,7 @@ import {
 } from '../rules/hold-time.js';
 import { nodeDetectionMs, recoveryDeadlineMs, recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
-import { pollUntilClear, type Session, uninterruptible } from '../session.js';
+import { pollUntilClear, type Session, withoutInterrupts } from '../session.js';
 import { listApplicationPods, hasRestarted, listReadyNodes } from './application.js';
 import { findFaultDefect } from './findings.js';
 import type { Round } from './round.js';
@@ -109,7 +109,7 @@ async function readFault({ engine }: Session, id: string): Promise<FaultRecord> 
 }
 
 async function heal(session: Session, id: string): Promise<void> {
-  const obstacle = await pollUntilClear(uninterruptible(session), async () => {
+  const obstacle = await pollUntilClear(withoutInterrupts(session), async () => {
     const { notHealed } = await callChaos<HealResponse>(session.engine, chaosMethods.heal, { id });
     return notHealed[0]?.why;
   });

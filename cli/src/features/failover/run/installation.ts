@@ -8,10 +8,10 @@ import { TestImages } from '../install/images.js';
 import { substituteClasses } from '../install/ingress.js';
 import { titleOf } from '../install/objects.js';
 import { isDeletedOnSuccess, groupIntoPhases } from '../install/order.js';
-import { withRoomForProbe } from '../install/quota.js';
+import { withProbeQuota } from '../install/quota.js';
 import { awaitSetup } from '../install/setup-wait.js';
 import { requireSkippable } from '../install/unknown-kinds.js';
-import { pollUntilClear, retryWhileUnavailable, type Session, uninterruptible } from '../session.js';
+import { pollUntilClear, retryWhileUnavailable, type Session, withoutInterrupts } from '../session.js';
 import { applicationObstacle } from './application.js';
 import { hookPodObstacle, SetupJobs } from './jobs.js';
 
@@ -35,7 +35,7 @@ export class Installation {
   readonly #createdObjects: ObjectRef[] = [];
   /** The original manifests of the ResourceQuotas that were raised to make room for the probe pod. */
   readonly #raisedQuotas = new Map<ObjectRef, KubeObject>();
-  readonly #skipped = new Set<string>();
+  readonly #skippedTitles = new Set<string>();
 
   constructor(session: Session) {
     this.#session = session;
@@ -52,26 +52,26 @@ export class Installation {
     try {
       for (const object of phases.first) await this.#apply(object);
       await this.#runHooks(phases.preInstall, async () => true);
-      if (test.client?.probe?.usesIngress) await this.#serveIngresses();
+      if (test.client?.probe?.usesIngress) await this.#addIngressClasses();
       for (const object of phases.main) {
-        const adjustedObject = withRoomForProbe(object, test);
+        const adjustedObject = withProbeQuota(object, test);
         await this.#apply(adjustedObject, jobs);
-        const quota = adjustedObject === object ? undefined : await this.#targetOf(object);
+        const quota = adjustedObject === object ? undefined : await this.#resolveTarget(object);
         if (quota !== undefined) this.#raisedQuotas.set(quota, object);
       }
       progress('applied the manifests');
-      if (this.#skipped.size > 0)
+      if (this.#skippedTitles.size > 0)
         warn(
-          `These objects were skipped, because the cluster lacks their CRDs: ${[...this.#skipped].join(', ')}.`,
+          `These objects were skipped, because the cluster lacks their CRDs: ${[...this.#skippedTitles].join(', ')}.`,
         );
       await this.images.pullForClient();
       // Like `helm install` without `--wait`, run post-install hooks before the workloads are ready, because
       // such a hook may be what makes the workloads ready.
       await this.#runHooks(phases.postInstall, async () => (await this.#workloadObstacle()) === undefined);
       await awaitSetup(session, this.images, async () => {
-        const workload = await this.#workloadObstacle();
-        const jobProblem = await jobs.findObstacle({ areWorkloadsReady: workload === undefined });
-        return [workload, jobProblem].filter(Boolean).join('; ') || undefined;
+        const workloadProblem = await this.#workloadObstacle();
+        const jobProblem = await jobs.findObstacle({ areWorkloadsReady: workloadProblem === undefined });
+        return [workloadProblem, jobProblem].filter(Boolean).join('; ') || undefined;
       });
     } finally {
       await jobs.restoreTtls();
@@ -80,7 +80,7 @@ export class Installation {
 
   /** Waits until the objects are gone, so that the test can run again. Returns the reason if some remain. */
   async remove(): Promise<string | undefined> {
-    const session = uninterruptible(this.#session);
+    const session = withoutInterrupts(this.#session);
     // Delete the objects one by one in reverse order, because an operator has to outlive the custom resources
     // that it finalizes.
     return pollUntilClear(session, async () => {
@@ -112,16 +112,16 @@ export class Installation {
 
   async #runHooks(hooks: readonly KubeObject[], areWorkloadsReady: () => Promise<boolean>): Promise<void> {
     const session = this.#session;
-    const temporary: ObjectRef[] = [];
+    const hooksToDelete: ObjectRef[] = [];
     for (const hook of hooks) {
-      const target = await this.#targetOf(hook);
+      const target = await this.#resolveTarget(hook);
       if (target === undefined) {
         session.warn(`The hook ${titleOf(hook)} was skipped, because the cluster lacks its CRD.`);
         continue;
       }
       const isJobOrPod = hook.kind === 'Job' || hook.kind === 'Pod';
       if (isJobOrPod) await this.#delete(target);
-      if (isDeletedOnSuccess(hook) && (await this.#read(target)) === undefined) temporary.push(target);
+      if (isDeletedOnSuccess(hook) && (await this.#read(target)) === undefined) hooksToDelete.push(target);
       const jobs = new SetupJobs(session);
       await this.#apply(hook, jobs);
       if (!isJobOrPod) continue;
@@ -133,7 +133,7 @@ export class Installation {
       );
       await jobs.restoreTtls();
     }
-    for (const target of temporary.toReversed()) await this.#delete(target);
+    for (const target of hooksToDelete.toReversed()) await this.#delete(target);
   }
 
   async #delete(target: ObjectRef): Promise<void> {
@@ -154,9 +154,9 @@ export class Installation {
     if (obstacle !== undefined) throw new UsageError(obstacle);
   }
 
-  async #serveIngresses(): Promise<void> {
+  async #addIngressClasses(): Promise<void> {
     for (const object of substituteClasses(this.#session.test.objects)) {
-      const target = await this.#targetOf(object);
+      const target = await this.#resolveTarget(object);
       if (target === undefined || (await this.#read(target)) !== undefined) continue;
       await this.#apply(object);
       this.#session.warn(
@@ -166,7 +166,7 @@ export class Installation {
   }
 
   /** Returns undefined if the object is skipped. */
-  async #targetOf(object: KubeObject): Promise<ObjectRef | undefined> {
+  async #resolveTarget(object: KubeObject): Promise<ObjectRef | undefined> {
     const { api, test } = this.#session;
     const { name, namespace } = object.metadata;
     const kind = await resolveKind(api, object).catch(ignoreNotFound);
@@ -176,9 +176,9 @@ export class Installation {
 
   async #apply(manifest: KubeObject, jobs?: SetupJobs): Promise<void> {
     const { api } = this.#session;
-    const target = await this.#targetOf(manifest);
+    const target = await this.#resolveTarget(manifest);
     if (target === undefined) {
-      this.#skipped.add(titleOf(manifest));
+      this.#skippedTitles.add(titleOf(manifest));
       return;
     }
     // Objects of an earlier installation may still be terminating. Wait until they are gone, because an

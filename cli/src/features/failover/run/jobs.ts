@@ -7,7 +7,7 @@ import { ignoreNotFound } from '@kubelab/supervisor/api-client';
 import { UsageError } from '@kubelab/terminal';
 import { describeFailedContainer, failureCount } from '../install/failed-pods.js';
 import { jobFailure, jobObstacle, kindInfo } from '../readiness.js';
-import { retryWhileUnavailable, type Session, uninterruptible } from '../session.js';
+import { retryWhileUnavailable, type Session, withoutInterrupts } from '../session.js';
 
 const jobKind = kindInfo({ kind: { group: 'batch', version: 'v1', kind: 'Job' } });
 /** With the default backoffLimit, a Job retries for over ten minutes. A strict test gives up earlier. */
@@ -41,27 +41,27 @@ export class SetupJobs {
   /** Names a Job that has not completed. Rejects with UsageError if a Job has failed or was deleted. */
   async findObstacle({ areWorkloadsReady = false } = {}): Promise<string | undefined> {
     let firstObstacle: string | undefined;
-    for (const tracked of this.#jobs.filter((job) => !this.#completedJobs.has(job))) {
-      const { namespace, name } = tracked.metadata;
+    for (const trackedJob of this.#jobs.filter((job) => !this.#completedJobs.has(job))) {
+      const { namespace, name } = trackedJob.metadata;
       const job = await this.#session.api.for<Job>(jobKind).get(namespace, name).catch(ignoreNotFound);
       if (job === undefined) throw new UsageError(`Job ${name} was deleted, so its result is unknown`);
-      if (jobObstacle(job) === undefined) this.#completedJobs.add(tracked);
+      if (jobObstacle(job) === undefined) this.#completedJobs.add(trackedJob);
       else {
-        const obstacle = await this.#checkUnfinishedJob(tracked, job, areWorkloadsReady);
+        const obstacle = await this.#checkUnfinishedJob(trackedJob, job, areWorkloadsReady);
         firstObstacle ??= obstacle;
       }
     }
     return firstObstacle;
   }
 
-  async #checkUnfinishedJob(tracked: Job, job: Job, areWorkloadsReady: boolean): Promise<string> {
+  async #checkUnfinishedJob(trackedJob: Job, job: Job, areWorkloadsReady: boolean): Promise<string> {
     const { api, test } = this.#session;
     const { namespace, name, uid } = job.metadata;
     const labelSelector = `batch.kubernetes.io/controller-uid=${uid}`;
     const { items: pods } = await api.for<Pod>(podKind).list({ namespace, labelSelector });
     const failedAttempts = failureCount(pods);
-    if (!areWorkloadsReady) this.#earlyFailures.set(tracked, failedAttempts);
-    const keepsFailing = failedAttempts >= attemptsMax && failedAttempts > (this.#earlyFailures.get(tracked) ?? 0) + 1;
+    if (!areWorkloadsReady) this.#earlyFailures.set(trackedJob, failedAttempts);
+    const keepsFailing = failedAttempts >= attemptsMax && failedAttempts > (this.#earlyFailures.get(trackedJob) ?? 0) + 1;
     const givesUp = keepsFailing && test.isStrict && test.setupTimeoutMs === undefined;
     const failure =
       jobFailure(job) ??
@@ -75,7 +75,7 @@ export class SetupJobs {
     for (const { metadata, spec } of this.#jobs) {
       const ttlSecondsAfterFinished = spec?.ttlSecondsAfterFinished;
       if (ttlSecondsAfterFinished === undefined) continue;
-      await retryWhileUnavailable(uninterruptible(this.#session), () =>
+      await retryWhileUnavailable(withoutInterrupts(this.#session), () =>
         this.#session.api
           .for(jobKind)
           .patch(metadata, 'merge', { spec: { ttlSecondsAfterFinished } })

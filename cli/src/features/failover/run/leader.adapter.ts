@@ -27,21 +27,21 @@ export async function runLeaderCheck(
     metadata.annotations?.['kubectl.kubernetes.io/default-container'] ?? spec?.containers[0]?.name;
   const query = new URLSearchParams({ container: container ?? '', stdout: 'true' });
   for (const word of command) query.append('command', word);
-  const timeout = AbortSignal.timeout(commandTimeoutMs);
+  const timeoutSignal = AbortSignal.timeout(commandTimeoutMs);
   try {
     const { status, message, details } = await apiConnection.openStream({
       url: `${objectPath(podKind, metadata.namespace, metadata.name)}/exec?${query}`,
       headers: {},
       stdin: false,
       tty: false,
-      signal: AbortSignal.any([signal, timeout]),
+      signal: AbortSignal.any([signal, timeoutSignal]),
     });
     if (status === 'Success') return undefined;
     const exitCause = details?.causes?.find(({ reason }) => reason === 'ExitCode');
     return exitCause === undefined ? (message ?? 'it did not run') : `exit code ${exitCause.message}`;
   } catch (error) {
     if (!(error instanceof ConnectionError || error instanceof ApiError)) throw error;
-    return timeout.aborted ? 'it timed out' : error.message;
+    return timeoutSignal.aborted ? 'it timed out' : error.message;
   } finally {
     await apiConnection.transport.close();
   }

@@ -9,7 +9,7 @@ import { isReady, describePodState } from '../readiness.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
-import { listApplicationPods, restartCountOf, workloadPods } from './application.js';
+import { listApplicationPods, restartCountOf, listWorkloadPods } from './application.js';
 
 /** Ephemeral ports are ignored, because the kernel assigns different ones after each restart. */
 const ephemeralPortMin = 32_768;
@@ -20,34 +20,34 @@ const crashLoopRestarts = 4;
 /** For each workload, the TCP ports on which all of its replicas listen. */
 export type ServedPorts = ReadonlyMap<ObjectName, readonly number[]>;
 
-export async function servedPorts(session: Session): Promise<ServedPorts> {
+export async function readServedPorts(session: Session): Promise<ServedPorts> {
   const portsOf = await loadPortLookup(session);
-  const served = new Map<ObjectName, readonly number[]>();
+  const portsByWorkload = new Map<ObjectName, readonly number[]>();
   for (const workload of session.test.workloads) {
-    const [firstPodPorts, ...otherPodPorts] = (await workloadPods(session, workload)).map(portsOf);
+    const [firstPodPorts, ...otherPodPorts] = (await listWorkloadPods(session, workload)).map(portsOf);
     if (firstPodPorts === undefined || otherPodPorts.includes(undefined))
       session.warn(
         `The sockets of ${workload.name} are unknown, so only readiness shows that its replicas serve.`,
       );
     else
-      served.set(
+      portsByWorkload.set(
         workload,
         firstPodPorts.filter((port) => otherPodPorts.every((ports) => ports?.includes(port))),
       );
   }
-  return served;
+  return portsByWorkload;
 }
 
 /**
- * Rejects unless every replica listens again on the ports in `served`. Readiness is not enough: a pod without
+ * Rejects unless every replica listens again on the ports in `portsByWorkload`. Readiness is not enough: a pod without
  * a probe is Ready even if it never listens, and a connected client does not notice that.
  */
-export async function requireListening(session: Session, served: ServedPorts): Promise<void> {
+export async function requireListening(session: Session, portsByWorkload: ServedPorts): Promise<void> {
   let areSocketsUnknown = true;
   const findObstacle = async (): Promise<string | undefined> => {
     const portsOf = await loadPortLookup(session);
-    for (const [workload, ports] of served) {
-      for (const pod of await workloadPods(session, workload)) {
+    for (const [workload, ports] of portsByWorkload) {
+      for (const pod of await listWorkloadPods(session, workload)) {
         const closedPort = ports.find((port) => !portsOf(pod)?.includes(port));
         if (closedPort === undefined) continue;
         areSocketsUnknown = portsOf(pod) === undefined;
@@ -98,10 +98,10 @@ async function loadPortLookup({ host, dataDirectory }: Session): Promise<(pod: P
  */
 export async function observePods(session: Session, durationMs: number): Promise<void> {
   const { clock } = session.host.world;
-  const startedMs = clock.monotonicMs();
+  const startedAtMs = clock.monotonicMs();
   const baselinePods = await listApplicationPods(session);
   const findObstacle = async (): Promise<string | undefined> => {
-    const elapsedMs = clock.monotonicMs() - startedMs;
+    const elapsedMs = clock.monotonicMs() - startedAtMs;
     const pods = await listApplicationPods(session);
     const [deletedPod] = findMissingPods(pods, baselinePods);
     if (deletedPod !== undefined && findMissingPods(baselinePods, pods).length > 0)

@@ -37,10 +37,10 @@ export async function runRow(
   );
   if (session.test.client !== undefined) logs.set(name, run.log);
   const baseResult = { ...caseResult, incidents: [], rerun: rerunCommandFor(testCase) };
-  const saved = evidence.entries.get(name);
-  if (saved === undefined) return { run, result: baseResult };
+  const savedEvidence = evidence.entries.get(name);
+  if (savedEvidence === undefined) return { run, result: baseResult };
   const result = await withIncidents(session, baseResult, { isTemporary });
-  const causes = diagnose(result, run.log, saved).map((cause) => withApplicableChanges(cause, session.test));
+  const causes = diagnose(result, run.log, savedEvidence).map((cause) => withApplicableChanges(cause, session.test));
   return { run, result: { ...result, causes, evidence: `evidence/${name}` } };
 }
 
@@ -48,7 +48,7 @@ export async function runRow(
  * Returns the operations with which `--try-fixes` tests its patches. The patched application is installed
  * from scratch, because the rollout of a patch could be blocked by the mistake that it fixes.
  */
-export function trialCluster(context: RowContext, originalInstallation: Installation): TrialCluster {
+export function createTrialCluster(context: RowContext, originalInstallation: Installation): TrialCluster {
   let { session } = context;
   let installation = originalInstallation;
   let previousRun: CaseRun | undefined;

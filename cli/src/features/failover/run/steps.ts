@@ -19,7 +19,7 @@ import {
   holdDurationsMs,
   isHeld,
   podKey,
-  stepFaultDefect,
+  findStepFaultDefect,
   stepFaultKind,
   withoutPatchValues,
 } from './findings.js';
@@ -43,7 +43,7 @@ export async function runSteps(
   const request = { head: { scenario: text, files, isFailoverTest: true }, payload: noBytes };
   // Read the clock before sending the request, so that a step's computed start time is never later than the
   // real one.
-  const startedMs = host.world.clock.nowMs();
+  const startedAtMs = host.world.clock.nowMs();
   const stream = engine.openStream(liveMethods.run, request, {
     deadlineMs: Number.POSITIVE_INFINITY,
     signal,
@@ -72,7 +72,7 @@ export async function runSteps(
       pods = await listRunningPods(session, pods);
       podsAtFaults.push(pods);
     } else if (step !== undefined && isDisruptive(step)) {
-      const atMs = startedMs + event.atMs;
+      const atMs = startedAtMs + event.atMs;
       const change = { text: withoutPatchValues(step.text, step), fromMs: atMs, toMs: atMs };
       findings.faults.push({ ...change, kind: step.do === 'outOfService' ? 'crash' : 'planned' });
       if (step.do !== 'delete' || step.targets.some(({ kind }) => kind.kind !== 'Pod')) continue;
@@ -140,7 +140,7 @@ function recordFaults(
     const podsAtFault = podsAtFaults[index] ?? [];
     const defect =
       findFaultDefect(record, podsAtFault, application) ??
-      (hasClient ? stepFaultDefect(record, podsAtFault, lastedMs) : undefined);
+      (hasClient ? findStepFaultDefect(record, podsAtFault, lastedMs) : undefined);
     const missMessage = describeMissedFault(
       { text: record.text, targets: record.pods?.map(podKey) ?? record.targets },
       knownPods,

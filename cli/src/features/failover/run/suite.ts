@@ -11,7 +11,7 @@ import { type FaultKind, type FaultPeriod, nodeFaults, type SuiteFault } from '.
 import { hasFinished, isReady, kindInfo, describePodState, updatesAllPods } from '../readiness.js';
 import { recoveryWindowMs } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
-import { pollUntilClear, retryWhileUnavailable, uninterruptible } from '../session.js';
+import { pollUntilClear, retryWhileUnavailable, withoutInterrupts } from '../session.js';
 import {
   applicationObstacle,
   listApplicationPods,
@@ -162,7 +162,7 @@ async function drain(round: Round, node: string): Promise<void> {
         `The application was not fully available while ${node} was cordoned: ${obstacle}`,
       );
   } finally {
-    await retryWhileUnavailable(uninterruptible(session), () =>
+    await retryWhileUnavailable(withoutInterrupts(session), () =>
       nodes.patch({ name: node }, 'merge', { spec: { unschedulable } }),
     );
   }

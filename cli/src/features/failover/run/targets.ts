@@ -4,7 +4,7 @@ import { UsageError } from '@kubelab/terminal';
 import { type CaseResult, clientKey, type SuiteCase } from '../contract.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session } from '../session.js';
-import { countPodsOnNode, workloadPods, workloadText } from './application.js';
+import { countPodsOnNode, listWorkloadPods, workloadText } from './application.js';
 import { podKey } from './findings.js';
 import { runLeaderCheck } from './leader.adapter.js';
 
@@ -23,7 +23,7 @@ interface Coverage {
    */
   readonly initialSelection: Selection;
   currentSelection: Selection;
-  readonly tested: Set<string>;
+  readonly testedPods: Set<string>;
   /** How many more candidates to hit. */
   remainingCount: number;
 }
@@ -43,9 +43,9 @@ export class Targets {
   }
 
   get replicas(): CaseResult['replicas'] {
-    return [...this.#coverage].map(([workload, { tested, initialSelection }]) => ({
+    return [...this.#coverage].map(([workload, { testedPods, initialSelection }]) => ({
       workload: workloadText(workload),
-      tested: [...tested].slice(0, initialSelection.pods.length),
+      tested: [...testedPods].slice(0, initialSelection.pods.length),
       total: initialSelection.pods.length,
     }));
   }
@@ -60,25 +60,25 @@ export class Targets {
    * with the most untested candidates.
    */
   async chooseNext(sparedNode?: string): Promise<Pod | undefined> {
-    for (const currentSelection of await this.#select()) {
+    for (const currentSelection of await this.#selectPods()) {
       const remainingCount = Math.min(this.#case.replicasMax, currentSelection.candidates.length);
       const previousCoverage = this.#coverage.get(currentSelection.workload) ?? {
         initialSelection: currentSelection,
-        tested: new Set(),
+        testedPods: new Set(),
         remainingCount,
       };
       this.#coverage.set(currentSelection.workload, { ...previousCoverage, currentSelection });
     }
     const incompleteCoverage = [...this.#coverage.values()].filter(({ remainingCount }) => remainingCount > 0);
-    const untested = incompleteCoverage.flatMap(untestedPods);
+    const untestedCandidates = incompleteCoverage.flatMap(untestedPods);
     const leaseHolders = this.#session.test.isStrict ? await this.#leaseHolders() : [];
-    const weight = ({ metadata, spec }: Pod): number =>
-      countPodsOnNode(untested, spec?.nodeName) + (leaseHolders.includes(metadata.name) ? untested.length : 0);
-    const [victim] = untested
+    const priorityOf = ({ metadata, spec }: Pod): number =>
+      countPodsOnNode(untestedCandidates, spec?.nodeName) + (leaseHolders.includes(metadata.name) ? untestedCandidates.length : 0);
+    const [victim] = untestedCandidates
       .filter(({ spec }) => spec?.nodeName !== sparedNode)
-      .sort((a, b) => weight(b) - weight(a));
+      .sort((a, b) => priorityOf(b) - priorityOf(a));
     const [skippedPod] = incompleteCoverage
-      .filter((coverage) => coverage.tested.size === 0 || isStateful(coverage))
+      .filter((coverage) => coverage.testedPods.size === 0 || isStateful(coverage))
       .flatMap(untestedPods);
     if (victim !== undefined || skippedPod === undefined) return victim;
     const kubelabCommand = this.#session.host.env.KUBELAB_COMMAND ?? 'kubelab';
@@ -98,7 +98,7 @@ export class Targets {
       const hitCount = untestedPods(coverage).filter(isHit).length;
       coverage.remainingCount -= hitCount;
       if (hitCount > 0 && isRepresentative && !isStateful(coverage)) coverage.remainingCount = 0;
-      for (const { metadata } of coverage.currentSelection.pods.filter(isHit)) coverage.tested.add(metadata.name);
+      for (const { metadata } of coverage.currentSelection.pods.filter(isHit)) coverage.testedPods.add(metadata.name);
     }
   }
 
@@ -116,13 +116,13 @@ export class Targets {
    * A target or leader must exist in one of the test's workloads. In a workload without a match, all pods are
    * candidates.
    */
-  async #select(): Promise<Selection[]> {
+  async #selectPods(): Promise<Selection[]> {
     const session = this.#session;
     const { target, leader, workloads } = this.#case;
     let selections: Selection[] = [];
     const obstacle = await pollUntilClear(session, async () => {
       const leaderFailures = new Set<string | undefined>();
-      selections = await Promise.all(session.test.workloads.map((workload) => this.#selectIn(workload, leaderFailures)));
+      selections = await Promise.all(session.test.workloads.map((workload) => this.#selectInWorkload(workload, leaderFailures)));
       const emptySelection = selections.find(({ workload, pods }) => pods.length === 0 && workloads.includes(workload));
       if (emptySelection !== undefined) return `no pod of ${workloadText(emptySelection.workload)} is running`;
       if (selections.some(({ candidates }) => candidates.length > 0)) return undefined;
@@ -137,10 +137,10 @@ export class Targets {
       .map((item) => (item.candidates.length > 0 ? item : { ...item, candidates: item.pods }));
   }
 
-  async #selectIn(workload: ObjectName, leaderFailures: Set<string | undefined>): Promise<Selection> {
+  async #selectInWorkload(workload: ObjectName, leaderFailures: Set<string | undefined>): Promise<Selection> {
     const { target, leader } = this.#case;
-    const pods = await workloadPods(this.#session, workload);
-    const matchingPods = target === undefined ? pods : await workloadPods(this.#session, workload, target);
+    const pods = await listWorkloadPods(this.#session, workload);
+    const matchingPods = target === undefined ? pods : await listWorkloadPods(this.#session, workload, target);
     const leaderResults = await Promise.all(
       matchingPods.map((pod) => leader && runLeaderCheck(this.#session, pod, leader)),
     );
@@ -171,12 +171,12 @@ function isStateful({ initialSelection }: Coverage): boolean {
   return initialSelection.workload.kind.kind === 'StatefulSet';
 }
 
-function untestedPods({ initialSelection, currentSelection, tested }: Coverage): Pod[] {
-  const untested = currentSelection.candidates.filter(({ metadata }) => !tested.has(metadata.name));
-  const originalPods = untested.filter(({ metadata }) =>
+function untestedPods({ initialSelection, currentSelection, testedPods }: Coverage): Pod[] {
+  const untestedCandidates = currentSelection.candidates.filter(({ metadata }) => !testedPods.has(metadata.name));
+  const originalPods = untestedCandidates.filter(({ metadata }) =>
     initialSelection.pods.some((pod) => pod.metadata.name === metadata.name),
   );
   if (originalPods.length > 0) return originalPods;
   // If the role has moved to a pod that was already tested, test that pod again in its new role.
-  return untested.length > 0 ? untested : [...currentSelection.candidates];
+  return untestedCandidates.length > 0 ? untestedCandidates : [...currentSelection.candidates];
 }

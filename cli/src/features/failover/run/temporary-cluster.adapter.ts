@@ -13,7 +13,7 @@ import { tryServiceRules } from '../../machine/nftables.js';
 import { isPortInUse } from '../../machine/port.adapter.js';
 import { requireSupportedOs } from '../../machine/system.js';
 import { startProcessTree } from '../../test-run/process-tree.adapter.js';
-import { strictConfig } from '../cluster/config.js';
+import { buildStrictConfig } from '../cluster/config.js';
 import { checkMachineRequirements } from '../cluster/requirements.js';
 import type { FailoverTest } from '../contract.js';
 import { ImagePreparation } from '../install/image-preparation.adapter.js';
@@ -73,14 +73,14 @@ export class TemporaryCluster {
     await this.#host.world.disk.makeDirectory(dataDirectory, { private: true });
     this.#cache = new ClusterCache(session);
     if (cache !== undefined) await this.#cache.open(cache);
-    const starting = this.#runKubelab(
+    const clusterStart = this.#runKubelab(
       ['up', '--detach', '--data', dataDirectory, '--config', configPath, '--until-exit-of', String(this.#host.pid)],
       warn,
     );
     this.#images = new ImagePreparation(session);
     const imageLoad = this.#images.start();
-    await Promise.allSettled([starting, imageLoad]);
-    const failure = await starting;
+    await Promise.allSettled([clusterStart, imageLoad]);
+    const failure = await clusterStart;
     if (failure !== undefined) throw new UsageError(`the cluster did not start: ${failure}`);
     this.dataDirectory = dataDirectory;
     await imageLoad;
@@ -108,13 +108,13 @@ export class TemporaryCluster {
    */
   async #strictConfig(test: FailoverTest, warn: (text: string) => void): Promise<FailoverTest['cluster']> {
     const machine = readMachine();
-    const config = strictConfig(test, { ...machine, labels: nodeLabels('', machine) });
+    const config = buildStrictConfig(test, { ...machine, labels: nodeLabels('', machine) });
     if (config.proxyMode !== undefined) return config;
-    const support = await tryServiceRules(this.#host.world, true);
-    if (support.is === 'supported') return { ...config, proxyMode: 'nftables' };
-    if (support.is !== 'unknown')
+    const nftablesSupport = await tryServiceRules(this.#host.world, true);
+    if (nftablesSupport.is === 'supported') return { ...config, proxyMode: 'nftables' };
+    if (nftablesSupport.is !== 'unknown')
       warn(
-        `kube-proxy runs in userspace mode: ${'reason' in support ? support.reason : 'nft is not installed'}.`,
+        `kube-proxy runs in userspace mode: ${'reason' in nftablesSupport ? nftablesSupport.reason : 'nft is not installed'}.`,
       );
     return config;
   }
@@ -143,9 +143,9 @@ export class TemporaryCluster {
     const onOutput = (bytes: Uint8Array, stream: string) => {
       if (stream === 'stderr') stderrText = `${stderrText}${Buffer.from(bytes)}`.slice(-errorTextMax);
     };
-    const tree = await startProcessTree({ command: [node, cliEntry, ...args], env, onOutput });
-    const code = await tree.exited;
-    await tree.end(stopGraceMs);
+    const processTree = await startProcessTree({ command: [node, cliEntry, ...args], env, onOutput });
+    const code = await processTree.exited;
+    await processTree.end(stopGraceMs);
     for (const [, text = ''] of stderrText.matchAll(/^(?:note|warning): (.+)$/gm))
       warn?.(`Cluster: ${text.replace(/ --data .* doctor'/, " doctor'")}`);
     return code === 0

@@ -10,9 +10,9 @@ import { suggestFixes, tryFixes } from '../fixes/trial.js';
 import { checkProbe } from '../install/probe-check.js';
 import { requireKnownKinds } from '../install/unknown-kinds.js';
 import { isSetupError, type Session } from '../session.js';
-import { settledIncidents, withIncidents } from './history.js';
+import { readSettledIncidents, withIncidents } from './history.js';
 import { Installation } from './installation.js';
-import { type RowContext, runRow, trialCluster } from './rows.js';
+import { type RowContext, runRow, createTrialCluster } from './rows.js';
 
 interface RunOptions extends Pick<Session, 'host' | 'test' | 'signal' | 'progress' | 'hasLocalImages'> {
   /** The command line that runs this test. */
@@ -48,7 +48,7 @@ export class TestRun {
       signal.throwIfAborted();
       const cluster = await clusterOf(host, dataDirectory);
       await requireRunning(host.world, cluster);
-      await withApiClient(host.wireContext('kubelab'), cluster, (api) =>
+      await withApiClient(host.createWireContext('kubelab'), cluster, (api) =>
         withEngine(host, dataDirectory, {}, (engine) =>
           this.#runWithSetup({ ...this.#options, dataDirectory, api, engine, warn: (text) => this.#warn(text) }),
         ),
@@ -103,14 +103,14 @@ export class TestRun {
         this.#results.map((result) =>
           result.verdict === 'failed'
             ? result
-            : settledIncidents(session, result, () => withIncidents(session, result, context)),
+            : readSettledIncidents(session, result, () => withIncidents(session, result, context)),
         ),
       );
       if (triesFixes && isTemporary)
         this.#fixes = await tryFixes(
           { ...session.test, objects },
           this.#results,
-          trialCluster(context, installation),
+          createTrialCluster(context, installation),
         );
     } finally {
       if (!isTemporary) {
@@ -134,7 +134,7 @@ export class TestRun {
   #buildReport(verdict: TestReport['verdict'], error?: string): TestReport {
     const { test, host } = this.#options;
     const nowMs = host.world.clock.nowMs();
-    const skipped = test.cases.slice(this.#results.length).map(
+    const skippedResults = test.cases.slice(this.#results.length).map(
       (testCase): CaseResult => ({
         name: testCase.name,
         id: testCase.id,
@@ -160,7 +160,7 @@ export class TestRun {
       title: test.title,
       verdict,
       error,
-      cases: [...this.#results, ...skipped],
+      cases: [...this.#results, ...skippedResults],
       fixes: this.#fixes ?? suggestFixes(test, this.#results),
       notes: this.#notes,
     };

@@ -10,7 +10,7 @@ import {
   typeNameOf,
   Uint,
   type Value,
-  visit,
+  countVisitedValues,
 } from '../values.js';
 import { formatDouble } from './standard.js';
 
@@ -21,12 +21,12 @@ const precisionMax = 1_000;
 export function formatText(text: string, values: readonly Value[]): string {
   let argumentIndex = 0;
   const clausePattern = /%(?:%|(?:\.(\d+))?(.?))/gs;
-  return text.replace(clausePattern, (whole: string, digits: string | undefined, verb: string | undefined) => {
-    if (whole === '%%') return '%';
+  return text.replace(clausePattern, (clauseText: string, digits: string | undefined, verb: string | undefined) => {
+    if (clauseText === '%%') return '%';
     const precision = digits === undefined ? undefined : Number(digits);
     if ((precision ?? 0) > precisionMax)
       throw parseError(`precision ${precision} exceeds maximum allowed precision ${precisionMax}`);
-    const format = Object.hasOwn(verbs, verb ?? '') ? verbs[verb ?? ''] : undefined;
+    const format = Object.hasOwn(formattersByVerb, verb ?? '') ? formattersByVerb[verb ?? ''] : undefined;
     if (format === undefined) throw parseError(`unrecognized formatting clause "${verb ?? ''}"`);
     const value = values[argumentIndex];
     if (value === undefined) throw new EvaluationError(`index ${argumentIndex} out of range`);
@@ -45,13 +45,13 @@ function wrongTypeError(clause: string, expectedTypes: string, value: Value): Ev
 }
 
 /** Formats a value for one formatting verb, such as `%d`. */
-type Verb = (value: Value, precision: number) => string;
+type VerbFormatter = (value: Value, precision: number) => string;
 
 const integerOf = (value: Value): bigint | undefined =>
   typeof value === 'bigint' ? value : value instanceof Uint ? value.value : undefined;
 
 const integerFormatter =
-  (base: number, clause: string, expectedTypes: string): Verb =>
+  (base: number, clause: string, expectedTypes: string): VerbFormatter =>
   (value) => {
     const number = integerOf(value);
     if (number !== undefined) return number.toString(base);
@@ -64,10 +64,10 @@ const integerFormatter =
 const formatHex = integerFormatter(16, 'hex', 'integers, byte buffers, and strings');
 
 const doubleFormatter =
-  (clause: string, format: (value: number, precision: number) => string): Verb =>
+  (clause: string, format: (value: number, precision: number) => string): VerbFormatter =>
   (value, precision) => {
-    const special = { NaN: Number.NaN, Infinity, '-Infinity': -Infinity }[String(value)];
-    const number = typeof value === 'string' ? special : value;
+    const nonFiniteValue = { NaN: Number.NaN, Infinity, '-Infinity': -Infinity }[String(value)];
+    const number = typeof value === 'string' ? nonFiniteValue : value;
     if (typeof number !== 'number') throw wrongTypeError(clause, 'doubles', value);
     if (Number.isNaN(number)) return 'NaN';
     if (!Number.isFinite(number)) return number > 0 ? '\u221e' : '-\u221e';
@@ -87,7 +87,7 @@ function formatFixedPoint(value: number, precision: number): string {
   return truncatedText;
 }
 
-const verbs: Readonly<Record<string, Verb>> = {
+const formattersByVerb: Readonly<Record<string, VerbFormatter>> = {
   s: (value) => formatValue(value),
   d: (value) => {
     const number = integerOf(value);
@@ -97,8 +97,8 @@ const verbs: Readonly<Record<string, Verb>> = {
   f: doubleFormatter('fixed-point', formatFixedPoint),
   e: doubleFormatter('scientific', (value, precision) => {
     const [digits = '', power = '0'] = value.toExponential(Math.min(precision, digitsMax)).split('e');
-    const size = Math.abs(Number(power));
-    return `${digits}\u202f\u00d7\u202f10${superscript(Number(power) < 0 ? '-' : '', size)}`;
+    const absolutePower = Math.abs(Number(power));
+    return `${digits}\u202f\u00d7\u202f10${toSuperscript(Number(power) < 0 ? '-' : '', absolutePower)}`;
   }),
   b: integerFormatter(2, 'binary', 'integers and bools'),
   o: integerFormatter(8, 'octal', 'integers'),
@@ -107,7 +107,7 @@ const verbs: Readonly<Record<string, Verb>> = {
 };
 
 const superscriptDigits = '\u2070\u00b9\u00b2\u00b3\u2074\u2075\u2076\u2077\u2078\u2079';
-function superscript(sign: string, value: number): string {
+function toSuperscript(sign: string, value: number): string {
   const digits = [...String(value).padStart(2, '0')]
     .map((digit) => superscriptDigits[Number(digit)])
     .join('');
@@ -139,7 +139,7 @@ function formatValue(value: Value): string {
 
 /** Formats an element of a list or map. */
 function formatElement(value: Value): string {
-  visit(1);
+  countVisitedValues(1);
   if (typeof value === 'string') return JSON.stringify(value);
   if (value instanceof Uint8Array) return `b${JSON.stringify(formatValue(value))}`;
   if (typeof value === 'number')

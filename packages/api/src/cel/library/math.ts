@@ -12,14 +12,14 @@ function extremumFunctions(name: string, isBetter: (a: Value, b: Value) => boole
     if (first === undefined) throw new EvaluationError(`math.@${name}(list) argument must not be empty`);
     return others.reduce((best, candidate) => (isBetter(candidate, best) ? candidate : best), first);
   };
-  const title = name === 'min' ? 'least' : 'greatest';
+  const functionName = name === 'min' ? 'least' : 'greatest';
   const pickFromPair = (a: Value, b: Value) => pickFromList([a, b]);
   return [
     ...numericTypes.flatMap((type) => [
-      declare(`math.${title}(${type}): ${type}`, (value: Value) => value),
-      declare(`math.${title}(list<${type}>): ${type}`, (list: Value[]) => pickFromList(list), listCost),
+      declare(`math.${functionName}(${type}): ${type}`, (value: Value) => value),
+      declare(`math.${functionName}(list<${type}>): ${type}`, (list: Value[]) => pickFromList(list), listCost),
       ...numericTypes.map((otherType) =>
-        declare(`math.${title}(${type}, ${otherType}): ${type === otherType ? type : 'dyn'}`, pickFromPair),
+        declare(`math.${functionName}(${type}, ${otherType}): ${type === otherType ? type : 'dyn'}`, pickFromPair),
       ),
     ]),
   ];
@@ -32,16 +32,16 @@ function round(value: number): number {
 
 const sign = (value: number | bigint) => (value > 0 ? 1 : value < 0 ? -1 : 0);
 
-function shift(name: string, applyShift: (value: bigint, bitCount: bigint) => bigint) {
+function createShift(name: string, applyShift: (value: bigint, bitCount: bigint) => bigint) {
   return (value: bigint, bitCount: bigint) => {
     if (bitCount < 0n) throw new EvaluationError(`math.${name}() negative offset: ${bitCount}`);
     return bitCount >= 64n ? 0n : applyShift(BigInt.asUintN(64, value), bitCount);
   };
 }
-const shiftLeft = shift('bitShiftLeft', (value, bitCount) => value << bitCount);
-const shiftRight = shift('bitShiftRight', (value, bitCount) => value >> bitCount);
-const signed = (value: bigint) => BigInt.asIntN(64, value);
-const unsigned = (value: bigint) => new Uint(BigInt.asUintN(64, value));
+const shiftLeft = createShift('bitShiftLeft', (value, bitCount) => value << bitCount);
+const shiftRight = createShift('bitShiftRight', (value, bitCount) => value >> bitCount);
+const toInt64 = (value: bigint) => BigInt.asIntN(64, value);
+const toUint64 = (value: bigint) => new Uint(BigInt.asUintN(64, value));
 
 const bitOperators: Readonly<Record<string, (a: bigint, b: bigint) => bigint>> = {
   bitAnd: (a, b) => a & b,
@@ -70,17 +70,17 @@ export const mathLibrary: Library = [
   declare('math.sqrt(int): double', (value: bigint) => Math.sqrt(Number(value))),
   declare('math.sqrt(uint): double', ({ value }: Uint) => Math.sqrt(Number(value))),
   ...Object.entries(bitOperators).flatMap(([name, combine]) => [
-    declare(`math.${name}(int, int): int`, (a: bigint, b: bigint) => signed(combine(a, b))),
-    declare(`math.${name}(uint, uint): uint`, (a: Uint, b: Uint) => unsigned(combine(a.value, b.value))),
+    declare(`math.${name}(int, int): int`, (a: bigint, b: bigint) => toInt64(combine(a, b))),
+    declare(`math.${name}(uint, uint): uint`, (a: Uint, b: Uint) => toUint64(combine(a.value, b.value))),
   ]),
-  declare('math.bitNot(int): int', (value: bigint) => signed(~value)),
-  declare('math.bitNot(uint): uint', ({ value }: Uint) => unsigned(value ^ uintMax)),
-  declare('math.bitShiftLeft(int, int): int', (value: bigint, bitCount: bigint) => signed(shiftLeft(value, bitCount))),
+  declare('math.bitNot(int): int', (value: bigint) => toInt64(~value)),
+  declare('math.bitNot(uint): uint', ({ value }: Uint) => toUint64(value ^ uintMax)),
+  declare('math.bitShiftLeft(int, int): int', (value: bigint, bitCount: bigint) => toInt64(shiftLeft(value, bitCount))),
   declare('math.bitShiftLeft(uint, int): uint', ({ value }: Uint, bitCount: bigint) =>
-    unsigned(shiftLeft(value, bitCount)),
+    toUint64(shiftLeft(value, bitCount)),
   ),
-  declare('math.bitShiftRight(int, int): int', (value: bigint, bitCount: bigint) => signed(shiftRight(value, bitCount))),
+  declare('math.bitShiftRight(int, int): int', (value: bigint, bitCount: bigint) => toInt64(shiftRight(value, bitCount))),
   declare('math.bitShiftRight(uint, int): uint', ({ value }: Uint, bitCount: bigint) =>
-    unsigned(shiftRight(value, bitCount)),
+    toUint64(shiftRight(value, bitCount)),
   ),
 ];

@@ -5,10 +5,10 @@ import { patternCost } from '../cost.js';
 import { declare, type Library } from '../functions.js';
 import { Opaque, Optional } from '../values.js';
 
-const type = 'kubernetes.NamedFormat';
+const formatType = 'kubernetes.NamedFormat';
 
 class NamedFormat extends Opaque {
-  override readonly typeName = type;
+  override readonly typeName = formatType;
   readonly name: string;
   /**
    * The length of an equivalent regular expression. Kubernetes computes the cost of `validate()` from this
@@ -58,13 +58,13 @@ const formats: readonly NamedFormat[] = [
 
 /** Kubernetes' CEL format library: `format.dns1123Label().validate(text)` is an optional list of problems. */
 export const namedFormatLibrary: Library = [
-  ...formats.map((format) => declare(`format.${format.name}(): ${type}`, () => format)),
-  declare(`format.named(string): optional<${type}>`, (name: string) => {
+  ...formats.map((format) => declare(`format.${format.name}(): ${formatType}`, () => format)),
+  declare(`format.named(string): optional<${formatType}>`, (name: string) => {
     const namedFormat = formats.find((format) => format.name === name);
     return namedFormat === undefined ? Optional.none : new Optional(namedFormat);
   }),
   declare(
-    `${type}->validate(string): optional<list<string>>`,
+    `${formatType}->validate(string): optional<list<string>>`,
     ({ validate }: NamedFormat, text: string) => {
       const messages = validate(text);
       return messages.length === 0 ? Optional.none : new Optional([...messages]);

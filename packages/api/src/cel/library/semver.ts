@@ -3,12 +3,12 @@ import { declare, type Library } from '../functions.js';
 import { EvaluationError, Opaque } from '../values.js';
 import { succeeds } from './network.js';
 
-const type = 'kubernetes.Semver';
+const semverType = 'kubernetes.Semver';
 const semverPattern =
   /^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(?:-((?:0|[1-9]\d*|\d*[A-Za-z-][\dA-Za-z-]*)(?:\.(?:0|[1-9]\d*|\d*[A-Za-z-][\dA-Za-z-]*))*))?(?:\+[\dA-Za-z-]+(?:\.[\dA-Za-z-]+)*)?$/;
 
 export class Semver extends Opaque {
-  override readonly typeName = type;
+  override readonly typeName = semverType;
   readonly numbers: readonly bigint[];
   readonly prerelease: readonly string[];
 
@@ -60,18 +60,18 @@ function compare(a: Semver, b: Semver): number {
 
 /** Kubernetes' CEL library for semantic versions, such as `semver('1.2.3').major()`. */
 export const semverLibrary: Library = [
-  declare(`semver(string): ${type}`, parse, parsingCost),
-  declare(`semver(string, bool): ${type}`, parse, parsingCost),
+  declare(`semver(string): ${semverType}`, parse, parsingCost),
+  declare(`semver(string, bool): ${semverType}`, parse, parsingCost),
   declare('isSemver(string): bool', (text: string) => succeeds(() => parse(text)), parsingCost),
   declare(
     'isSemver(string, bool): bool',
     (text: string, shouldNormalize: boolean) => succeeds(() => parse(text, shouldNormalize)),
     parsingCost,
   ),
-  declare(`${type}->major(): int`, ({ numbers }: Semver) => numbers[0] ?? 0n),
-  declare(`${type}->minor(): int`, ({ numbers }: Semver) => numbers[1] ?? 0n),
-  declare(`${type}->patch(): int`, ({ numbers }: Semver) => numbers[2] ?? 0n),
-  declare(`${type}->compareTo(${type}): int`, (a: Semver, b: Semver) => BigInt(compare(a, b))),
-  declare(`${type}->isLessThan(${type}): bool`, (a: Semver, b: Semver) => compare(a, b) < 0),
-  declare(`${type}->isGreaterThan(${type}): bool`, (a: Semver, b: Semver) => compare(a, b) > 0),
+  declare(`${semverType}->major(): int`, ({ numbers }: Semver) => numbers[0] ?? 0n),
+  declare(`${semverType}->minor(): int`, ({ numbers }: Semver) => numbers[1] ?? 0n),
+  declare(`${semverType}->patch(): int`, ({ numbers }: Semver) => numbers[2] ?? 0n),
+  declare(`${semverType}->compareTo(${semverType}): int`, (a: Semver, b: Semver) => BigInt(compare(a, b))),
+  declare(`${semverType}->isLessThan(${semverType}): bool`, (a: Semver, b: Semver) => compare(a, b) < 0),
+  declare(`${semverType}->isGreaterThan(${semverType}): bool`, (a: Semver, b: Semver) => compare(a, b) > 0),
 ];

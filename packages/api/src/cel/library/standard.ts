@@ -170,10 +170,10 @@ function parseInteger(text: string, type: string, pattern: RegExp): bigint {
 }
 
 function parseDouble(text: string): number {
-  const special: Readonly<Record<string, number>> = { nan: Number.NaN, inf: Infinity, infinity: Infinity };
+  const nonFiniteValues: Readonly<Record<string, number>> = { nan: Number.NaN, inf: Infinity, infinity: Infinity };
   const [, sign = '', unsignedText = ''] = /^([+-]?)(.*)$/s.exec(text) ?? [];
   const value =
-    getField(special, unsignedText.toLowerCase()) ??
+    getField(nonFiniteValues, unsignedText.toLowerCase()) ??
     (/^[\d.]+(?:[eE][+-]?\d+)?$/.test(unsignedText) ? Number(unsignedText) : undefined);
   if (value !== undefined && (!Number.isNaN(value) || unsignedText.toLowerCase() === 'nan'))
     return sign === '-' ? -value : value;

@@ -80,13 +80,13 @@ function split(text: string, separator: string, limit = -1n): string[] {
 }
 
 /** The characters that Go treats as white space. */
-const space = /[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]/;
+const whitespacePattern = /[\t-\r \u0085\u00a0\u1680\u2000-\u200a\u2028\u2029\u202f\u205f\u3000]/;
 
 /** Uses loops, because a regex for trailing spaces takes quadratic time on a long run of inner spaces. */
 function trim(text: string): string {
   let [from, to] = [0, text.length];
-  while (from < to && space.test(text.charAt(from))) from += 1;
-  while (from < to && space.test(text.charAt(to - 1))) to -= 1;
+  while (from < to && whitespacePattern.test(text.charAt(from))) from += 1;
+  while (from < to && whitespacePattern.test(text.charAt(to - 1))) to -= 1;
   return text.slice(from, to);
 }
 

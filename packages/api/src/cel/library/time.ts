@@ -68,7 +68,7 @@ const timestampGetters: Readonly<Record<string, (date: Date) => number>> = {
  * Each getter returns the whole duration in its unit, except `getMilliseconds`, which returns only the
  * sub-second part.
  */
-const units: Readonly<Record<string, (nanos: bigint) => bigint>> = {
+const durationGetters: Readonly<Record<string, (nanos: bigint) => bigint>> = {
   getHours: (nanos) => nanos / (3_600_000n * nanosPerMs),
   getMinutes: (nanos) => nanos / (60_000n * nanosPerMs),
   getSeconds: (nanos) => nanos / (1000n * nanosPerMs),
@@ -83,7 +83,7 @@ export const timeLibrary: Library = [
       BigInt(getter(toZonedDate(time, zone))),
     ),
   ]),
-  ...Object.entries(units).map(([name, unit]) =>
-    declare(`duration->${name}(): int`, ({ nanos }: Duration) => unit(nanos)),
+  ...Object.entries(durationGetters).map(([name, getter]) =>
+    declare(`duration->${name}(): int`, ({ nanos }: Duration) => getter(nanos)),
   ),
 ];

@@ -3,10 +3,10 @@ import { declare, type Library } from '../functions.js';
 import { EntryMap, EvaluationError, Opaque } from '../values.js';
 import { succeeds } from './network.js';
 
-const type = 'kubernetes.URL';
+const urlType = 'kubernetes.URL';
 
 class Url extends Opaque {
-  override readonly typeName = type;
+  override readonly typeName = urlType;
   readonly text: string;
   /** Undefined for an absolute path. */
   readonly url: URL | undefined;
@@ -56,12 +56,12 @@ function queryOf({ url, text }: Url): EntryMap {
 
 /** Kubernetes' CEL library for URLs, such as `url(self.address).getHost()`. */
 export const urlLibrary: Library = [
-  declare(`url(string): ${type}`, (text: string) => new Url(text), stringScanCost()),
+  declare(`url(string): ${urlType}`, (text: string) => new Url(text), stringScanCost()),
   declare('isURL(string): bool', (text: string) => succeeds(() => new Url(text))),
-  declare(`${type}->getScheme(): string`, ({ url }: Url) => url?.protocol.slice(0, -1) ?? ''),
-  declare(`${type}->getHost(): string`, ({ host }: Url) => host),
-  declare(`${type}->getHostname(): string`, ({ url }: Url) => url?.hostname.replace(/^\[|\]$/g, '') ?? ''),
-  declare(`${type}->getPort(): string`, ({ host }: Url) => /:(\d+)$/.exec(host)?.[1] ?? ''),
-  declare(`${type}->getEscapedPath(): string`, ({ path }: Url) => path),
-  declare(`${type}->getQuery(): map<string, list<string>>`, queryOf),
+  declare(`${urlType}->getScheme(): string`, ({ url }: Url) => url?.protocol.slice(0, -1) ?? ''),
+  declare(`${urlType}->getHost(): string`, ({ host }: Url) => host),
+  declare(`${urlType}->getHostname(): string`, ({ url }: Url) => url?.hostname.replace(/^\[|\]$/g, '') ?? ''),
+  declare(`${urlType}->getPort(): string`, ({ host }: Url) => /:(\d+)$/.exec(host)?.[1] ?? ''),
+  declare(`${urlType}->getEscapedPath(): string`, ({ path }: Url) => path),
+  declare(`${urlType}->getQuery(): map<string, list<string>>`, queryOf),
 ];

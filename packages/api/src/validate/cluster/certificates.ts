@@ -25,7 +25,7 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
       .ifSet('expirationSeconds')
       ?.atLeast(600, 'may not specify a duration less than 600 seconds (10 minutes)');
   },
-  status(request, old) {
+  checkStatus(request, old) {
     const certificate = request.at('status').at('certificate');
     checkRequestConditions(request, old);
     const error = certificate.text && certificateChainError(certificate.text);
@@ -39,7 +39,7 @@ export const certificateValidator: Validator<CertificateSigningRequest> = {
     if (old.status?.certificate && certificate.value !== old.status.certificate)
       certificate.forbidden('updates may not modify existing certificate content');
   },
-  subresource: checkRequestConditions,
+  checkSubresource: checkRequestConditions,
 };
 
 function certificateChainError(base64Pem: string): string | undefined {

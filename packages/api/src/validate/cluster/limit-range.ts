@@ -11,12 +11,12 @@ const resourceListFields = ['max', 'min', 'default', 'defaultRequest', 'maxLimit
 export const limitRangeValidator: Validator<LimitRange> = {
   strictFinalizers: true,
   check(limitRange) {
-    const types = new Set();
+    const seenTypes = new Set();
     for (const item of limitRange.at('spec').itemsAt('limits')) {
       const type = item.at('type');
       if (type.checkFormat(qualifiedName) && !/\/|^(Container|PersistentVolumeClaim|Pod)$/.test(type.text))
         type.invalid('must be a standard limit type or fully qualified');
-      type.unique(types);
+      type.unique(seenTypes);
       if (type.text !== 'Pod') checkItem(item);
       else {
         for (const listName of ['default', 'defaultRequest'] as const)

@@ -16,7 +16,7 @@ export const migrationValidator: Validator<StorageVersionMigration> = {
     if (target.fields.group) target.at('group').checkFormat(dnsSubdomain);
     if (old !== undefined) migration.at('spec').immutable(old.spec);
   },
-  status(migration, old) {
+  checkStatus(migration, old) {
     const status = migration.at('status');
     const [version, conditions] = [status.at('resourceVersion'), status.at('conditions')];
     if (/\D/.test(version.text)) version.invalid('must be a non-negative integer');

@@ -13,7 +13,7 @@ export const namespaceValidator: Validator<Namespace> = {
       name.checkFormat(qualifiedFinalizer);
     }
   },
-  status(namespace, old) {
+  checkStatus(namespace, old) {
     const phase = namespace.at('status').at('phase').reportedAt('status.Phase');
     if (old.metadata.deletionTimestamp === undefined)
       phase.mustEqual('Active', "may only be 'Active' if `deletionTimestamp` is empty");

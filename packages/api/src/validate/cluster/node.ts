@@ -5,7 +5,7 @@ import type { Validator } from '../contract.js';
 import { type Cursor, wasSeenBefore } from '../cursor.js';
 import { qualifiedName } from '../formats.js';
 import { checkCidr, isDualStack } from '../network/addresses.js';
-import { taintEffects, taintValue } from '../pod/scheduling.js';
+import { taintEffects, taintValueFormat } from '../pod/scheduling.js';
 import { checkAmount } from '../resources.js';
 
 export const nodeValidator: Validator<Node> = {
@@ -24,7 +24,7 @@ export const nodeValidator: Validator<Node> = {
       spec.at('providerID').forbidden(setOnceText('providerID'));
     if (spec.fields.externalID !== externalID) spec.at('externalID').forbidden('may not be updated');
   },
-  status(node) {
+  checkStatus(node) {
     checkNodeResources(node.at('status'));
     const seenAddresses = new Set();
     for (const address of node.at('status').itemsAt('addresses'))
@@ -41,7 +41,7 @@ function checkTaints(taints: Cursor<Taint[]>): void {
   const seenTaints = new Set<string>();
   for (const taint of taints.items()) {
     taint.at('key').checkFormat(qualifiedName);
-    taint.at('value').checkFormat(taintValue);
+    taint.at('value').checkFormat(taintValueFormat);
     taint.requireField('effect')?.oneOf(taintEffects);
     if (wasSeenBefore(seenTaints, `${taint.fields.key}:${taint.fields.effect}`))
       taint.duplicate(taint.printedValue, 'taints must be unique by key and effect pair');

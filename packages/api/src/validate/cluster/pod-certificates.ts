@@ -92,10 +92,10 @@ export const podCertificateValidator: Validator<PodCertificateRequest> = {
     }
     const [min, max] = [lifetimeSecondsMin, lifetimeSecondsMax(spec.fields.signerName)];
     spec.at('maxExpirationSeconds').between(min, max, `must be in the range [${min}, ${max}]`);
-    const stub = spec.requireField('stubPKCS10Request');
-    stub?.maxBytes(10 * 1024, Buffer.from(stub.text, 'base64').length);
+    const stubRequest = spec.requireField('stubPKCS10Request');
+    stubRequest?.maxBytes(10 * 1024, Buffer.from(stubRequest.text, 'base64').length);
   },
-  status(request, old) {
+  checkStatus(request, old) {
     const status = request.at('status');
     const conditions = status.at('conditions');
     for (const [at, condition] of conditions.items().entries()) {

@@ -44,11 +44,11 @@ export const quotaValidator: Validator<ResourceQuota> = {
       expressions.value?.map(({ scopeName }) => scopeName) ?? [],
       scopes.reportedAt(expressions),
     );
-    const setOf = (names: string[] | undefined) => [...new Set(names)].sort();
-    if (old !== undefined && !deepEqual(setOf(scopes.value), setOf(old.spec?.scopes)))
+    const sortUnique = (names: string[] | undefined) => [...new Set(names)].sort();
+    if (old !== undefined && !deepEqual(sortUnique(scopes.value), sortUnique(old.spec?.scopes)))
       scopes.invalid('field is immutable');
   },
-  status(quota) {
+  checkStatus(quota) {
     checkQuotaAmounts(quota.at('status').at('hard'));
     checkQuotaAmounts(quota.at('status').at('used'));
   },

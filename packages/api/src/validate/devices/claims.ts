@@ -39,7 +39,7 @@ export const resourceClaimValidator: Validator<ResourceResourceClaim> = {
     checkDeviceClaim(claim.at('spec').at('devices'));
     if (old !== undefined) claim.at('spec').immutable(old.spec);
   },
-  status(claim, old) {
+  checkStatus(claim, old) {
     const status = claim.at('status');
     const [allocation, consumers] = [status.ifSet('allocation'), status.at('reservedFor')];
     checkList(consumers, requireFields('resource', 'name', 'uid'), {

@@ -28,7 +28,7 @@ const nodeSelectionText =
   'exactly one of `nodeName`, `nodeSelector`, `allNodes`, `perDeviceNodeSelection` is required';
 const numberPattern = '(0|[1-9]\\d*)';
 const prereleasePattern = `(${numberPattern}|\\d*[a-zA-Z-][\\da-zA-Z-]*)`;
-const semanticVersion = new RegExp(
+const semverPattern = new RegExp(
   `^${numberPattern}(\\.${numberPattern}){2}(-${prereleasePattern}(\\.${prereleasePattern})*)?(\\+[\\da-zA-Z-]+(\\.[\\da-zA-Z-]+)*)?$`,
 );
 
@@ -76,7 +76,7 @@ export const taintRuleValidator: Validator<DeviceTaintRule> = {
     selector.ifSet('device')?.checkFormat(dnsLabel);
     checkTaint(rule.at('spec').at('taint'));
   },
-  status(rule) {
+  checkStatus(rule) {
     const conditions = rule.at('status').at('conditions');
     if (conditions.maxItems(8)) checkConditions(conditions);
   },
@@ -110,10 +110,10 @@ function checkDevice(device: Cursor<Device>): void {
   if (entryCount > entriesMax)
     device.invalid(`the total number of attributes and capacities must not exceed ${entriesMax}`, entryCount);
   for (const [name, attribute] of attributes.entries()) {
-    checkAttributeName(name.reportedAt(attributes, `[${shortened(name.text)}]`));
+    checkAttributeName(name.reportedAt(attributes, `[${truncateKey(name.text)}]`));
     attribute.ifSet('string')?.maxBytes(64);
     const version = attribute.ifSet('version');
-    if (version !== undefined && !semanticVersion.test(version.text))
+    if (version !== undefined && !semverPattern.test(version.text))
       version.invalid('must be a string compatible with semver.org spec 2.0.0');
     version?.maxBytes(64);
     const valueCount = Object.keys(attribute.fields).length;
@@ -121,10 +121,10 @@ function checkDevice(device: Cursor<Device>): void {
     if (valueCount > 1) attribute.invalid('exactly one value must be specified');
   }
   for (const [name] of capacities.entries())
-    checkAttributeName(name.reportedAt(capacities, `[${shortened(name.text)}]`));
+    checkAttributeName(name.reportedAt(capacities, `[${truncateKey(name.text)}]`));
 }
 
 /** Truncates a key for an error's field path to the maximum length of a valid key. */
-function shortened(key: string): string {
+function truncateKey(key: string): string {
   return key.length <= 96 ? key : `${key.slice(0, 47)}...${key.slice(-46)}`;
 }

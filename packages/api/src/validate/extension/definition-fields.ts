@@ -10,7 +10,7 @@ export const definitionValidator: Validator<CustomResourceDefinition> = {
   check({ value, errors }, old) {
     if (value !== undefined) for (const error of definitionErrors(value, old)) errors.push(error);
   },
-  status({ value, errors }) {
+  checkStatus({ value, errors }) {
     for (const error of namesErrors(value?.status?.acceptedNames ?? {}, 'status.acceptedNames'))
       errors.push(error);
   },

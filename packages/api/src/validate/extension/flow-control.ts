@@ -14,7 +14,7 @@ import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain } from '../formats.js';
 import { checkWildcard } from '../names.js';
 
-const verbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch'];
+const supportedVerbs = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch'];
 const subjectFields = [
   ['ServiceAccount', 'serviceAccount'],
   ['User', 'user'],
@@ -47,13 +47,13 @@ export const flowSchemaValidator: Validator<FlowSchema> = {
       rule.itemsAt('nonResourceRules').forEach(checkUrlRule);
     }
   },
-  status: (schema) => checkFlowStatus(schema.at('status')),
+  checkStatus: (schema) => checkFlowStatus(schema.at('status')),
 };
 
 function checkFlowStatus(status: Cursor<FlowSchemaStatus>): void {
-  const types = new Set();
+  const seenTypes = new Set();
   for (const condition of status.itemsAt('conditions')) {
-    condition.at('type').unique(types);
+    condition.at('type').unique(seenTypes);
     condition.requireField('type');
   }
 }
@@ -74,8 +74,8 @@ function checkSubject(subject: Cursor<FlowcontrolSubject>): void {
 
 function checkVerbs(list: Cursor<string[]>): void {
   if (list.length === 0) list.required('verbs must contain at least one value');
-  else if (!checkWildcard(list, 'verbs') && list.value?.some((verb) => !verbs.includes(verb)))
-    list.unsupported(verbs);
+  else if (!checkWildcard(list, 'verbs') && list.value?.some((verb) => !supportedVerbs.includes(verb)))
+    list.unsupported(supportedVerbs);
 }
 
 function checkResourceRule(rule: Cursor<ResourcePolicyRule>): void {
@@ -92,7 +92,7 @@ function checkResourceRule(rule: Cursor<ResourcePolicyRule>): void {
       name.invalid(`each member of this list must be '*' or a DNS-1123 label; ${detail}`);
 }
 
-const urlRules = [
+const forbiddenUrlPatterns = [
   [/^$/, 'must not be empty'],
   [/^[^/]/, 'must start with slash'],
   [/ /, 'must not contain white-space'],
@@ -105,8 +105,8 @@ function checkUrlRule(rule: Cursor<NonResourcePolicyRule>): void {
   const urls = rule.requireField('nonResourceURLs', 'nonResourceURLs must contain at least one value');
   if (urls === undefined || checkWildcard(urls, 'non-resource URLs')) return;
   for (const url of urls.items()) {
-    const violated = urlRules.find(([pattern]) => pattern.test(url.text));
-    if (violated !== undefined) url.invalid(violated[1]);
+    const violatedRule = forbiddenUrlPatterns.find(([pattern]) => pattern.test(url.text));
+    if (violatedRule !== undefined) url.invalid(violatedRule[1]);
   }
 }
 
@@ -125,7 +125,7 @@ export const priorityLevelValidator: Validator<PriorityLevelConfiguration> = {
       spec.requireField('limited', 'must not be empty when type is Limited')?.check(checkLimitedLevel);
     }
   },
-  status: (level) => checkFlowStatus(level.at('status')),
+  checkStatus: (level) => checkFlowStatus(level.at('status')),
 };
 
 function checkShares(level: Cursor<ExemptPriorityLevelConfiguration>): void {

@@ -29,8 +29,8 @@ function checkRuleResources(resources: Cursor<string[]>): void {
   for (const item of resources.items()) {
     const [resource, subresource] = item.text.split('/');
     if (item.text === '') item.required();
-    for (const wider of subresource === undefined ? [] : [`${resource}/*`, `*/${subresource}`])
-      if (seenResources.has(wider)) item.invalid(`if '${wider}' is present, must not specify ${item.text}`);
+    for (const wildcard of subresource === undefined ? [] : [`${resource}/*`, `*/${subresource}`])
+      if (seenResources.has(wildcard)) item.invalid(`if '${wildcard}' is present, must not specify ${item.text}`);
     seenResources.add(item.text);
   }
   if (seenResources.has('*/*') && resources.length > 1)

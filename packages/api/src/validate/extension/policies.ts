@@ -49,7 +49,7 @@ export const validatingPolicyValidator: Validator<ValidatingAdmissionPolicy> = {
     spec.itemsAt('validations').forEach(checkValidation);
     checkAuditAnnotations(spec.at('auditAnnotations'), policy.fields.metadata?.name);
   },
-  status(policy) {
+  checkStatus(policy) {
     for (const warning of policy.at('status').at('typeChecking').itemsAt('expressionWarnings')) {
       warning.requireField('warning');
       warning.requireField('fieldRef')?.checkFormat(fieldRefFormat);

@@ -1,7 +1,7 @@
 // Formats and checks for the IP addresses, CIDRs and ports in API objects.
 
 import { hasFeature, isEnforced } from '../../features.js';
-import { isIP, networkOf, parseCidr, standardCidr, standardIp } from '../../values/ip.js';
+import { isIP, networkOf, parseCidr, canonicalCidr, standardIp } from '../../values/ip.js';
 import type { Versioned } from '../../version.js';
 import type { Cursor } from '../cursor.js';
 import { dns1035Label, dnsLabel, type Format, portName } from '../formats.js';
@@ -12,7 +12,7 @@ export const protocols = ['SCTP', 'TCP', 'UDP'];
 
 /** Legacy IP fields accept leading zeros and IPv4-mapped addresses, with a warning (KEP-4858). */
 const legacyIp: Format = (text) => (isIP(standardIp(text)) === 0 ? [invalidIpMessage] : []);
-export const legacyCidr: Format = (text) => (parseCidr(standardCidr(text)) === undefined ? [invalidCidrMessage] : []);
+export const legacyCidr: Format = (text) => (parseCidr(canonicalCidr(text)) === undefined ? [invalidCidrMessage] : []);
 
 const unambiguousIp: Format = (text) => {
   if (legacyIp(text).length > 0) return [invalidIpMessage];
@@ -24,7 +24,7 @@ const unambiguousCidr: Format = (text) => {
   if (legacyCidr(text).length > 0) return [invalidCidrMessage];
   const cidr = parseCidr(text);
   if (cidr === undefined || /\/0\d/.test(text)) return ['must not have leading 0s in IP or prefix length'];
-  if (cidr.address.version !== parseCidr(standardCidr(text))?.address.version)
+  if (cidr.address.version !== parseCidr(canonicalCidr(text))?.address.version)
     return ['must not have an IPv4-mapped IPv6 address'];
   return networkOf(cidr).bits === cidr.address.bits
     ? []
@@ -34,7 +34,7 @@ const unambiguousCidr: Format = (text) => {
 export const strictIp: Format = (text) =>
   [...unambiguousIp(text), ...nonCanonicalMessages(text, standardIp(text))].slice(0, 1);
 export const strictCidr: Format = (text) =>
-  [...unambiguousCidr(text), ...nonCanonicalMessages(text, standardCidr(text))].slice(0, 1);
+  [...unambiguousCidr(text), ...nonCanonicalMessages(text, canonicalCidr(text))].slice(0, 1);
 
 /** Checks a legacy IP field, and returns whether it is valid. */
 export function checkIp(address: Cursor<string>): boolean {
@@ -45,7 +45,7 @@ export function checkCidr(range: Cursor<string>): boolean {
   return range.checkFormat(isEnforced(range, 'StrictIPCIDRValidation') ? unambiguousCidr : legacyCidr);
 }
 
-export function serviceName(cluster: Versioned): Format {
+export function serviceNameFormat(cluster: Versioned): Format {
   return hasFeature(cluster, 'RelaxedServiceNameValidation') ? dnsLabel : dns1035Label;
 }
 
@@ -53,7 +53,7 @@ export function serviceName(cluster: Versioned): Format {
 export const interfaceAddress: Format = (text) =>
   legacyCidr(text).length > 0
     ? ['must be a valid address in CIDR form, (e.g. 10.9.8.7/24 or 2001:db8::1/64)']
-    : nonCanonicalMessages(text, standardCidr(text));
+    : nonCanonicalMessages(text, canonicalCidr(text));
 
 function nonCanonicalMessages(text: string, canonical: string): string[] {
   return text === canonical ? [] : [`must be in canonical form ("${canonical}")`];
@@ -82,7 +82,7 @@ export function checkPort(port: Cursor<number | string>): void {
 /** Whether the list has exactly one IPv4 and one IPv6 address or CIDR. */
 export function isDualStack(addresses: readonly string[]): boolean {
   const versions = addresses.map(
-    (text) => parseCidr(standardCidr(text))?.address.version ?? isIP(standardIp(text)),
+    (text) => parseCidr(canonicalCidr(text))?.address.version ?? isIP(standardIp(text)),
   );
   return versions.length === 2 && versions.includes(4) && versions.includes(6);
 }

@@ -41,14 +41,14 @@ function checkSubset(subset: Cursor<EndpointSubset>): void {
   }
 }
 
-export const sliceValidator: Validator<EndpointSlice> = {
+export const endpointSliceValidator: Validator<EndpointSlice> = {
   strictFinalizers: true,
   check(slice, old) {
-    const [type, endpoints, ports] = [slice.at('addressType'), slice.at('endpoints'), slice.at('ports')];
+    const [addressType, endpoints, ports] = [slice.at('addressType'), slice.at('endpoints'), slice.at('ports')];
     slice.requireField('addressType')?.oneOf(['FQDN', 'IPv4', 'IPv6']);
     const isChanged = old === undefined || !deepEqual(endpoints.value, old.endpoints);
     if (isChanged && endpoints.maxItems(sliceEndpointsMax))
-      for (const endpoint of endpoints.items()) checkEndpoint(endpoint, type.text);
+      for (const endpoint of endpoints.items()) checkEndpoint(endpoint, addressType.text);
     const seenNames = new Set();
     for (const port of ports.maxItems(slicePortsMax) ? ports.items() : []) {
       if (port.fields.name) port.at('name').checkFormat(dnsLabel);
@@ -56,20 +56,20 @@ export const sliceValidator: Validator<EndpointSlice> = {
       port.at('protocol').oneOf(protocols);
       port.ifSet('appProtocol')?.checkFormat(qualifiedName);
     }
-    if (old !== undefined) type.immutable(old.addressType);
+    if (old !== undefined) addressType.immutable(old.addressType);
   },
 };
 
-function checkEndpoint(endpoint: Cursor<Endpoint>, type: string): void {
+function checkEndpoint(endpoint: Cursor<Endpoint>, addressType: string): void {
   endpoint.requireField('addresses', 'must contain at least 1 address')?.maxItems(sliceAddressesMax);
   for (const address of endpoint.itemsAt('addresses')) {
-    if (type === 'FQDN') checkFqdn(address.withValue(address.text.replace(/\.$/, '')));
+    if (addressType === 'FQDN') checkFqdn(address.withValue(address.text.replace(/\.$/, '')));
     else if (
-      (type === 'IPv4' || type === 'IPv6') &&
-      (type === 'IPv4' ? checkIp(address) : address.checkFormat(strictIp))
+      (addressType === 'IPv4' || addressType === 'IPv6') &&
+      (addressType === 'IPv4' ? checkIp(address) : address.checkFormat(strictIp))
     ) {
-      if (ipFamilyOf(address.text) !== type)
-        address.reportedAt(endpoint, '.addresses').invalid(`must be an ${type} address`);
+      if (ipFamilyOf(address.text) !== addressType)
+        address.reportedAt(endpoint, '.addresses').invalid(`must be an ${addressType} address`);
       address.checkFormat(endpointIp);
     }
   }

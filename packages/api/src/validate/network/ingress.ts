@@ -9,7 +9,7 @@ import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, type Format, pathSegment, wildcardDomain } from '../formats.js';
 import { checkDomainPath } from '../names.js';
-import { checkPort, notAnIp, serviceName } from './addresses.js';
+import { checkPort, notAnIp, serviceNameFormat } from './addresses.js';
 import { checkLoadBalancerIngress } from './service.js';
 
 export const ingressClassKey = 'kubernetes.io/ingress.class';
@@ -47,7 +47,7 @@ export const ingressValidator: Validator<Ingress> = {
       ?.reportedAt(`annotations.${ingressClassKey}`)
       .immutable(ingressClassName, 'must match `ingressClassName` when both are specified');
   },
-  status: (ingress) => ingress.at('status').at('loadBalancer').itemsAt('ingress').forEach(checkLoadBalancerIngress),
+  checkStatus: (ingress) => ingress.at('status').at('loadBalancer').itemsAt('ingress').forEach(checkLoadBalancerIngress),
 };
 
 function checkRoute(route: Cursor<HTTPIngressPath>): void {
@@ -71,7 +71,7 @@ function checkBackend(backend: Cursor<IngressBackend>): void {
   else if (resource) checkTypedReference(resource);
   else if (service === undefined) backend.invalid('resource or service backend is required', '');
   else {
-    service.requireField('name')?.checkFormat(serviceName(service));
+    service.requireField('name')?.checkFormat(serviceNameFormat(service));
     const [portName, portNumber] = [service.at('port').ifSet('name'), service.at('port').ifSet('number')];
     const port = portName ?? portNumber;
     if (portName && portNumber) backend.invalid('cannot set both port name & port number', '');

@@ -1,5 +1,5 @@
 import type { IPBlock, NetworkPolicy, NetworkPolicyPeer, NetworkPolicyPort } from '../../generated/types.js';
-import { containsCidr, parseCidr, standardCidr } from '../../values/ip.js';
+import { containsCidr, parseCidr, canonicalCidr } from '../../values/ip.js';
 import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { checkSelector } from '../selectors.js';
@@ -18,9 +18,9 @@ export const networkPolicyValidator: Validator<NetworkPolicy> = {
       rule.itemsAt('ports').forEach(checkPolicyPort);
       rule.itemsAt('to').forEach(checkPeer);
     }
-    const types = spec.at('policyTypes');
-    if (types.length > 2) types.invalid('may not specify more than two policyTypes');
-    else for (const type of types.items()) type.oneOf(['Ingress', 'Egress']);
+    const policyTypes = spec.at('policyTypes');
+    if (policyTypes.length > 2) policyTypes.invalid('may not specify more than two policyTypes');
+    else for (const type of policyTypes.items()) type.oneOf(['Ingress', 'Egress']);
   },
 };
 
@@ -47,11 +47,11 @@ function checkPeer(peer: Cursor<NetworkPolicyPeer>): void {
 
 function checkIpBlock(block: Cursor<IPBlock>): void {
   block.requireField('cidr')?.check(checkCidr);
-  const blockCidr = parseCidr(standardCidr(block.at('cidr').text));
+  const blockCidr = parseCidr(canonicalCidr(block.at('cidr').text));
   if (blockCidr === undefined) return;
   for (const except of block.itemsAt('except')) {
     checkCidr(except);
-    const exceptCidr = parseCidr(standardCidr(except.text));
+    const exceptCidr = parseCidr(canonicalCidr(except.text));
     if (exceptCidr !== undefined && !(containsCidr(blockCidr, exceptCidr) && exceptCidr.prefix > blockCidr.prefix))
       except.invalid('must be a strict subset of `cidr`');
   }

@@ -3,7 +3,7 @@ import type { Validator } from '../contract.js';
 import type { Cursor } from '../cursor.js';
 import { dnsLabel, dnsSubdomain, qualifiedName } from '../formats.js';
 import { checkLabels, type StringMap } from '../metadata.js';
-import { checkCidr, checkIp, checkPort, endpointIp, notAnIp, protocols, serviceName } from './addresses.js';
+import { checkCidr, checkIp, checkPort, endpointIp, notAnIp, protocols, serviceNameFormat } from './addresses.js';
 import { checkFamilies, checkFamilyChanges, clusterIpsOf } from './service-addresses.js';
 
 export const topologyHintsKey = 'service.kubernetes.io/topology-aware-hints';
@@ -16,7 +16,7 @@ const hasHealthCheck = ({ type, externalTrafficPolicy }: ServiceSpec) =>
   type === 'LoadBalancer' && externalTrafficPolicy === 'Local';
 
 export const serviceValidator: Validator<Service> = {
-  nameFormatOf: serviceName,
+  nameFormatOf: serviceNameFormat,
   strictFinalizers: true,
   check(service, old) {
     const [spec, annotations] = [service.at('spec'), service.at('metadata').at('annotations')];
@@ -43,7 +43,7 @@ export const serviceValidator: Validator<Service> = {
     checkLoadBalancer(spec, annotations);
     checkTrafficPolicies(spec);
   },
-  status(service) {
+  checkStatus(service) {
     const ingress = service.at('status').at('loadBalancer').ifSet('ingress');
     if (service.fields.spec?.type === 'LoadBalancer') ingress?.items().forEach(checkLoadBalancerIngress);
     else ingress?.forbidden("may only be used when `spec.type` is 'LoadBalancer'");

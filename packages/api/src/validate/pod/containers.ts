@@ -131,7 +131,7 @@ function checkHostPorts(containers: readonly Cursor<Container>[]): void {
 }
 
 export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: ReadonlySet<string>): void {
-  const [uses, seenNames] = [new Set<string>(), new Set<string>()];
+  const [seenReferences, seenNames] = [new Set<string>(), new Set<string>()];
   for (const claim of claims.items()) {
     const { name = '', request } = claim.fields;
     if (name === '') {
@@ -140,10 +140,10 @@ export function checkUsedClaims(claims: Cursor<ResourceClaim[]>, podClaims: Read
     }
     // A container may refer to a whole claim or to individual requests of it, but not to both.
     const isRepeated = wasSeenBefore(seenNames, name);
-    if (uses.has(name) || (isRepeated && request === undefined)) claim.duplicate(name);
+    if (seenReferences.has(name) || (isRepeated && request === undefined)) claim.duplicate(name);
     else {
       claim.ifSet('request')?.checkFormat(dnsLabel);
-      claim.withValue(request === undefined ? name : `${name}/${request}`).unique(uses);
+      claim.withValue(request === undefined ? name : `${name}/${request}`).unique(seenReferences);
     }
     if (podClaims.has(name)) continue;
     const claimList =

@@ -54,27 +54,27 @@ const variableSources = [
   'secretKeyRef',
   'fileKeyRef',
 ] as const;
-const severalText = 'may not have more than one field specified at a time';
+const multipleSourcesText = 'may not have more than one field specified at a time';
 
-const variableName: Format = (name) =>
+const envVarName: Format = (name) =>
   /^[ -<>-~]+$/.test(name)
     ? []
     : ["a valid environment variable name must consist only of printable ASCII characters other than '='"];
 
 export function checkEnvironment(container: Cursor<Container>): void {
   for (const variable of container.itemsAt('env')) {
-    variable.requireField('name')?.checkFormat(variableName);
+    variable.requireField('name')?.checkFormat(envVarName);
     if (variable.fields.valueFrom !== undefined) checkVariableSource(variable);
   }
   for (const source of container.itemsAt('envFrom')) {
-    source.ifSet('prefix')?.checkFormat(variableName);
+    source.ifSet('prefix')?.checkFormat(envVarName);
     const references = [source.ifSet('configMapRef'), source.ifSet('secretRef')].filter(
       (reference) => reference !== undefined,
     );
     for (const reference of references) reference.requireField('name')?.checkFormat(asPrefix(dnsSubdomain));
     if (references.length === 0)
       container.at('envFrom').invalid('must specify one of: `configMapRef` or `secretRef`', '');
-    if (references.length > 1) container.at('envFrom').invalid(severalText, '');
+    if (references.length > 1) container.at('envFrom').invalid(multipleSourcesText, '');
   }
 }
 
@@ -92,11 +92,11 @@ function checkVariableSource(variable: Cursor<EnvVar>): void {
   if (sourceCount === 0)
     source.invalid(`must specify one of: \`fieldRef\`, \`resourceFieldRef\`, \`configMapKeyRef\`${lastChoices}`, '');
   else if (variable.fields.value) source.invalid('may not be specified when `value` is not empty', '');
-  else if (sourceCount > 1) source.invalid(severalText, '');
+  else if (sourceCount > 1) source.invalid(multipleSourcesText, '');
 }
 
 function checkFileReference(reference: Cursor<FileKeySelector>): void {
-  reference.requireField('key')?.checkFormat(variableName);
+  reference.requireField('key')?.checkFormat(envVarName);
   reference.requireField('volumeName')?.checkFormat(dnsLabel);
   reference.requireField('path')?.checkFormat(withoutBacksteps);
 }
@@ -114,7 +114,7 @@ export function checkEnvFileVolumes(container: Cursor<Container>, volumes: Volum
 
 export function checkFieldReference(
   reference: Cursor<ObjectFieldSelector>,
-  use: keyof typeof downwardApiPaths,
+  exposedAs: keyof typeof downwardApiPaths,
 ): void {
   const path = reference.requireField('fieldPath');
   if (path === undefined) return;
@@ -127,7 +127,7 @@ export function checkFieldReference(
   else if (mapPath === 'metadata.labels') reference.withValue(key).checkFormat(qualifiedName);
   else if (mapPath === 'metadata.annotations') reference.withValue(key?.toLowerCase()).checkFormat(qualifiedName);
   else if (mapPath !== undefined) reportConversionError(`field label does not support subscript: ${name}`);
-  else if (knownPaths.has(name)) path.withValue(name).oneOf(downwardApiPaths[use]);
+  else if (knownPaths.has(name)) path.withValue(name).oneOf(downwardApiPaths[exposedAs]);
   else reportConversionError(`field label not supported: ${name}`);
 }
 

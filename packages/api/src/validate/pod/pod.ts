@@ -35,11 +35,11 @@ export const podValidator: Validator<Pod> = {
       spec.ifSet('nodeName')?.forbidden('cannot be set until all schedulingGates have been cleared');
     checkAnnotatedProfiles(metadata.fields, spec);
   },
-  status(pod, old) {
+  checkStatus(pod, old) {
     checkAnnotationChanges(pod.at('metadata').at('annotations'), old.metadata.annotations);
     checkPodStatus(pod.at('status'), old);
   },
-  subresource(pod, old, subresource) {
+  checkSubresource(pod, old, subresource) {
     const spec = pod.at('spec');
     if (subresource !== 'resize' && subresource !== 'ephemeralcontainers') {
       spec.ifSet('nodeName')?.checkFormat(dnsSubdomain);

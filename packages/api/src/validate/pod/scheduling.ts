@@ -11,7 +11,7 @@ import { checkNodeSelector, checkNodeTerm, checkSelector } from '../selectors.js
 export const requiredTermsField = 'requiredDuringSchedulingIgnoredDuringExecution';
 export const preferredTermsField = 'preferredDuringSchedulingIgnoredDuringExecution';
 export const taintEffects = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'];
-export const taintValue = withJoinedErrors(labelValue, ';');
+export const taintValueFormat = withJoinedErrors(labelValue, ';');
 const weightText = 'must be in the range 1-100';
 
 export function checkAffinity(affinity: Cursor<Affinity>): void {
@@ -50,9 +50,9 @@ function checkLabelKeys(term: Cursor<PodAffinityTerm>): void {
       term.ifSet(name)?.forbidden('must not be specified when labelSelector is not set');
     else for (const key of term.itemsAt(name)) key.checkFormat(qualifiedName);
   const indexByKey = new Map(matchLabelKeys.map((key, at) => [key, at]));
-  const selected = new Set(Object.keys(labelSelector?.matchLabels ?? {}));
+  const selectorKeys = new Set(Object.keys(labelSelector?.matchLabels ?? {}));
   for (const { key } of labelSelector?.matchExpressions ?? [])
-    if (wasSeenBefore(selected, key) && indexByKey.has(key))
+    if (wasSeenBefore(selectorKeys, key) && indexByKey.has(key))
       term
         .reportedAt(term, `[${indexByKey.get(key)}]`)
         .invalid('exists in both matchLabelKeys and labelSelector', key);
@@ -93,7 +93,7 @@ export function checkToleration(toleration: Cursor<Toleration>): void {
     );
   if (tolerationSeconds !== undefined && effect !== 'NoExecute')
     toleration.at('effect').invalid("effect must be 'NoExecute' when `tolerationSeconds` is set");
-  if (operator.text === 'Equal' || operator.text === '') operator.withValue(value).checkFormat(taintValue);
+  if (operator.text === 'Equal' || operator.text === '') operator.withValue(value).checkFormat(taintValueFormat);
   else if (operator.oneOf(['Equal', 'Exists']) && value !== undefined)
     operator.invalid("value must be empty when `operator` is 'Exists'", value);
   toleration.ifSet('effect')?.oneOf(taintEffects);

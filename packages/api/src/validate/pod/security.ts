@@ -9,8 +9,8 @@ import type { Cursor } from '../cursor.js';
 import { descendingPath } from '../formats.js';
 import { checkWindowsOptions } from './windows.js';
 
-const sysctlForm = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$';
-const sysctlRegex = new RegExp(sysctlForm);
+const sysctlPattern = '^([a-z0-9]([-_a-z0-9]*[a-z0-9])?[\\./])*[a-z0-9]([-_a-z0-9]*[a-z0-9])?$';
+const sysctlRegex = new RegExp(sysctlPattern);
 const ipcSysctlRegex = /^(kernel[./](sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs[./]mqueue[./])/;
 const profileTypes = ['Localhost', 'RuntimeDefault', 'Unconfined'];
 
@@ -42,7 +42,7 @@ function checkSysctls(sysctls: Cursor<Sysctl[]>, { hostNetwork, hostIPC }: Parti
     const name = sysctl.requireField('name');
     if (name === undefined) continue;
     if (name.text.length <= 253 && sysctlRegex.test(name.text)) name.unique(seenNames);
-    else name.invalid(`must have at most 253 characters and match regex ${sysctlForm}`);
+    else name.invalid(`must have at most 253 characters and match regex ${sysctlPattern}`);
     if (hostNetwork && /^net[./]/.test(name.text))
       name.invalid("may not be specified when 'hostNetwork' is true");
     if (hostIPC && ipcSysctlRegex.test(name.text)) name.invalid("may not be specified when 'hostIPC' is true");

@@ -73,16 +73,16 @@ function checkPodClaims(claims: Cursor<PodResourceClaim[]>): void {
   const seenNames = new Set();
   for (const claim of claims.items()) {
     if (claim.requireField('name')?.unique(seenNames)) claim.at('name').checkFormat(dnsLabel);
-    const [claimName, template] = [
+    const [claimName, templateName] = [
       claim.ifSet('resourceClaimName'),
       claim.ifSet('resourceClaimTemplateName'),
     ];
-    if (claimName && template)
+    if (claimName && templateName)
       claim.invalid('at most one of `resourceClaimName` or `resourceClaimTemplateName` may be specified');
-    if (!claimName && !template)
+    if (!claimName && !templateName)
       claim.invalid('must specify one of: `resourceClaimName`, `resourceClaimTemplateName`');
     claimName?.checkFormat(dnsSubdomain);
-    template?.checkFormat(dnsSubdomain);
+    templateName?.checkFormat(dnsSubdomain);
   }
 }
 
@@ -103,9 +103,9 @@ function checkPodResources(spec: Cursor<PodSpec>): void {
   });
   checkUsedClaims(resources.at('claims'), new Set(spec.fields.resourceClaims?.map(({ name }) => name)));
   for (const list of ['requests', 'limits'] as const) {
-    const sums = containerResources({ containers: [], ...spec.value }, list);
+    const containerTotals = containerResources({ containers: [], ...spec.value }, list);
     for (const [name, amount] of resources.at(list).entries()) {
-      const sum = list === 'requests' || isHugePage(name.text) ? getField(sums, name.text) : undefined;
+      const sum = list === 'requests' || isHugePage(name.text) ? getField(containerTotals, name.text) : undefined;
       if (sum !== undefined && compareQuantities(sum, amount.text) > 0)
         amount.invalid(`must be greater than or equal to aggregate container ${list} of ${sum}`);
     }

@@ -34,15 +34,15 @@ export function checkPodStatus(status: Cursor<PodStatus>, old: Pod): void {
 
 /** A terminated container must stay terminated, unless its restart policy or a failed probe restarts it. */
 function checkRestarts(status: Cursor<PodStatus>, old: Pod): void {
-  const terminated =
+  const terminatedStatuses =
     old.status?.containerStatuses?.filter(({ state }) => state?.terminated !== undefined) ?? [];
-  if (terminated.length === 0) return;
+  if (terminatedStatuses.length === 0) return;
   const restartRules = [...(old.spec?.initContainers ?? []), ...(old.spec?.containers ?? [])].flatMap(
     ({ restartPolicyRules = [] }) => restartPolicyRules,
   );
   if (restartRules.some(({ action }) => action === 'RestartAllContainers')) return;
   const containersByName = new Map(old.spec?.containers.map((container) => [container.name, container]));
-  const exitCodes = new Map(terminated.map(({ name, state }) => [name, state?.terminated?.exitCode]));
+  const exitCodes = new Map(terminatedStatuses.map(({ name, state }) => [name, state?.terminated?.exitCode]));
   for (const containerStatus of status.itemsAt('containerStatuses')) {
     const { name = '', state } = containerStatus.fields;
     if (!exitCodes.has(name) || state?.terminated !== undefined) continue;

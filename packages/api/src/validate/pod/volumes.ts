@@ -17,8 +17,8 @@ import {
   checkIscsi,
   requireFields,
   type SourceChecks,
-  sharedSources,
-  sourceUnion,
+  sharedSourceChecks,
+  createSourceUnionCheck,
 } from '../storage/sources.js';
 import { checkFieldReference, checkResourceReference } from './environment.js';
 import type { Volumes } from './mounts.js';
@@ -36,21 +36,21 @@ const sourceChecks: SourceChecks<Volume> = {
     if (source.fields.sizeLimit?.startsWith('-'))
       source.at('sizeLimit').forbidden('SizeLimit field must be a valid resource quantity');
   },
-  hostPath: sharedSources.hostPath,
+  hostPath: sharedSourceChecks.hostPath,
   gitRepo: (source) => {
     source.requireField('repository');
     source.at('directory').checkFormat(descendingPath);
   },
-  gcePersistentDisk: sharedSources.gcePersistentDisk,
-  awsElasticBlockStore: sharedSources.awsElasticBlockStore,
+  gcePersistentDisk: sharedSourceChecks.gcePersistentDisk,
+  awsElasticBlockStore: sharedSourceChecks.awsElasticBlockStore,
   secret: (source) => {
     source.requireField('secretName');
     checkKeyItems(source);
   },
-  nfs: sharedSources.nfs,
+  nfs: sharedSourceChecks.nfs,
   iscsi: (source) => checkIscsi(source, 'must be valid format starting with iqn, eui, or naa'),
   glusterfs: requireFields('endpoints', 'path'),
-  flocker: sharedSources.flocker,
+  flocker: sharedSourceChecks.flocker,
   persistentVolumeClaim: requireFields('claimName'),
   rbd: requireFields('monitors', 'image'),
   cinder: (source) => {
@@ -58,13 +58,13 @@ const sourceChecks: SourceChecks<Volume> = {
     source.ifSet('secretRef')?.requireField('name');
   },
   cephfs: requireFields('monitors'),
-  quobyte: sharedSources.quobyte,
+  quobyte: sharedSourceChecks.quobyte,
   downwardAPI: (source) => {
     source.ifSet('defaultMode')?.check(checkMode);
     for (const item of source.itemsAt('items')) checkDownwardFile(item.reportedAt(source));
   },
-  fc: sharedSources.fc,
-  flexVolume: sharedSources.flexVolume,
+  fc: sharedSourceChecks.fc,
+  flexVolume: sharedSourceChecks.flexVolume,
   configMap: (source) => {
     source.requireField('name');
     checkKeyItems(source);
@@ -73,8 +73,8 @@ const sourceChecks: SourceChecks<Volume> = {
   vsphereVolume: requireFields('volumePath'),
   photonPersistentDisk: requireFields('pdID'),
   portworxVolume: requireFields('volumeID'),
-  azureDisk: sharedSources.azureDisk,
-  storageos: sharedSources.storageos,
+  azureDisk: sharedSourceChecks.azureDisk,
+  storageos: sharedSourceChecks.storageos,
   projected: checkProjected,
   scaleIO: requireFields('gateway', 'system', 'volumeName'),
   csi: (source) => {
@@ -84,13 +84,13 @@ const sourceChecks: SourceChecks<Volume> = {
   ephemeral: (source) => source.requireField('volumeClaimTemplate')?.check(checkClaimTemplate),
   image: (source) => source.ifSet('pullPolicy')?.oneOf(['Always', 'IfNotPresent', 'Never']),
 };
-const checkSource = sourceUnion(sourceChecks);
+const checkSource = createSourceUnionCheck(sourceChecks);
 
 /**
  * Validates a pod's volumes. Returns those without errors, so that volume mounts can be checked against them.
  */
 export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined): Volumes {
-  const valid = new Map<string, Volume>();
+  const validVolumes = new Map<string, Volume>();
   const ephemeralPvcName = (name: string) => `${podName}-${name}`;
   const ephemeralClaims = new Set(
     list.value?.filter(({ ephemeral }) => podName && ephemeral).map(({ name }) => ephemeralPvcName(name)),
@@ -104,14 +104,14 @@ export function checkVolumes(list: Cursor<Volume[]>, podName: string | undefined
         for (const detail of dnsSubdomain(ephemeralPvcName(name.text)))
           name.invalid(`PVC name "${ephemeralPvcName(name.text)}": ${detail}`);
       volume.requireField('name')?.checkFormat(dnsLabel);
-      if (valid.has(name.text)) name.duplicate();
+      if (validVolumes.has(name.text)) name.duplicate();
     });
-    if (isValid && volume.value !== undefined) valid.set(name.text, volume.value);
+    if (isValid && volume.value !== undefined) validVolumes.set(name.text, volume.value);
     const claim = volume.ifSet('persistentVolumeClaim')?.at('claimName');
     if (claim !== undefined && ephemeralClaims.has(claim.text))
       claim.invalid('must not reference a PVC that gets created for an ephemeral volume');
   }
-  return valid;
+  return validVolumes;
 }
 
 function checkMode(mode: Cursor<number>): void {

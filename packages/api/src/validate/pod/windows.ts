@@ -10,7 +10,7 @@ import { dnsSubdomain, type Format } from '../formats.js';
 const netBiosPattern = /^[^\\/:*?"<>|.][^\\/:*?"<>|]{0,14}$/;
 const dnsDomainPattern = /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?(\.[a-z\d]([a-z\d-]{0,61}[a-z\d])?)*$/i;
 
-const windowsUser: Format = (name) => {
+const windowsUserFormat: Format = (name) => {
   const [user = '', domain, ...extraParts] = name.split('\\').reverse();
   if (name === '') return ['runAsUserName cannot be an empty string'];
   if (/\p{Cc}/u.test(name)) return ['runAsUserName cannot contain control characters'];
@@ -35,7 +35,7 @@ export function checkWindowsOptions(options: Cursor<WindowsSecurityContextOption
   if (credentials.value === '') credentials.invalid('gmsaCredentialSpec cannot be an empty string');
   if (credentials.text.length > 64 * 1024)
     credentials.invalid('gmsaCredentialSpec size must be under 64 KiB');
-  options.ifSet('runAsUserName')?.checkFormat(windowsUser);
+  options.ifSet('runAsUserName')?.checkFormat(windowsUserFormat);
 }
 
 export function checkHostProcesses(spec: Cursor<PodSpec>, containers: readonly Cursor<Container>[]): void {

@@ -27,7 +27,7 @@ export const pvcValidator: Validator<PersistentVolumeClaim> = {
     checkClaimSpec(claim.at('spec'));
     if (old !== undefined) checkClaimChanges(claim, old);
   },
-  status(claim) {
+  checkStatus(claim) {
     const status = claim.at('status');
     for (const [, amount] of status.at('capacity').entries()) checkStorageQuantity(amount);
     const states = status.at('allocatedResourceStatuses');

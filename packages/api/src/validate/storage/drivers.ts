@@ -78,10 +78,10 @@ function checkTopologies(terms: Cursor<TopologySelectorTerm[]>): void {
       expression.at('key').unique(seenKeys);
     }
     // Terms that differ only in the order of their keys or values are duplicates.
-    const sorted = (expressions.value ?? [])
+    const sortedExpressions = (expressions.value ?? [])
       .map(({ key, values }) => JSON.stringify([key, [...values].sort()]))
       .sort();
-    if (wasSeenBefore(seenTerms, sorted.join()) || sorted.length === 0) expressions.duplicate('');
+    if (wasSeenBefore(seenTerms, sortedExpressions.join()) || sortedExpressions.length === 0) expressions.duplicate('');
   }
 }
 
@@ -165,7 +165,7 @@ export const attachmentValidator: Validator<VolumeAttachment> = {
       name?.checkFormat(dnsSubdomain);
     }
   },
-  status(attachment) {
+  checkStatus(attachment) {
     const status = attachment.at('status');
     status
       .at('attachmentMetadata')

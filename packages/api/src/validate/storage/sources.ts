@@ -14,7 +14,7 @@ const namesInErrors = new Map([
 ]);
 
 /** Returns a function that checks that a volume sets exactly one source, and then validates that source. */
-export function sourceUnion<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => void {
+export function createSourceUnionCheck<T>(checks: SourceChecks<T>): (volume: Cursor<T>) => void {
   const sourceOrder = Object.keys(checks);
   const isSource = (name: string): name is keyof T & string => Object.hasOwn(checks, name);
   return (volume) => {
@@ -55,7 +55,7 @@ const azureDiskUriFormats = {
 } as const;
 
 /** Sources that pods and PersistentVolumes check in the same way. */
-export const sharedSources = {
+export const sharedSourceChecks = {
   hostPath: (source) => {
     if (source.requireField('path') === undefined) return;
     source.at('path').checkFormat(withoutBacksteps);

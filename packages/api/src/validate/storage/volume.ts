@@ -16,8 +16,8 @@ import {
   checkIscsi,
   requireFields,
   type SourceChecks,
-  sharedSources,
-  sourceUnion,
+  sharedSourceChecks,
+  createSourceUnionCheck,
 } from './sources.js';
 
 const inlineText = 'in the context of inline volumes';
@@ -27,9 +27,9 @@ const inlineText = 'in the context of inline volumes';
  * is reported as forbidden when a volume sets several.
  */
 const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
-  hostPath: sharedSources.hostPath,
-  gcePersistentDisk: sharedSources.gcePersistentDisk,
-  awsElasticBlockStore: sharedSources.awsElasticBlockStore,
+  hostPath: sharedSourceChecks.hostPath,
+  gcePersistentDisk: sharedSourceChecks.gcePersistentDisk,
+  awsElasticBlockStore: sharedSourceChecks.awsElasticBlockStore,
   glusterfs: (source) => {
     source.requireField('endpoints');
     source.requireField('path');
@@ -38,10 +38,10 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
       namespace.invalid('if the endpointnamespace is set, it must be a valid namespace name');
     else namespace?.checkFormat(dnsLabel);
   },
-  flocker: sharedSources.flocker,
-  nfs: sharedSources.nfs,
+  flocker: sharedSourceChecks.flocker,
+  nfs: sharedSourceChecks.nfs,
   rbd: requireFields('monitors', 'image'),
-  quobyte: sharedSources.quobyte,
+  quobyte: sharedSourceChecks.quobyte,
   cephfs: requireFields('monitors'),
   iscsi: (source) => {
     checkIscsi(source, 'must be valid format');
@@ -51,8 +51,8 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
     source.requireField('volumeID');
     source.ifSet('secretRef')?.check(requireFields('name', 'namespace'));
   },
-  fc: sharedSources.fc,
-  flexVolume: sharedSources.flexVolume,
+  fc: sharedSourceChecks.fc,
+  flexVolume: sharedSourceChecks.flexVolume,
   azureFile: (source) => {
     source.check(requireFields('secretName', 'shareName'));
     if (source.fields.secretNamespace === '') source.requireField('secretNamespace');
@@ -60,14 +60,14 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
   vsphereVolume: requireFields('volumePath'),
   photonPersistentDisk: requireFields('pdID'),
   portworxVolume: requireFields('volumeID'),
-  azureDisk: sharedSources.azureDisk,
+  azureDisk: sharedSourceChecks.azureDisk,
   scaleIO: requireFields('gateway', 'system', 'volumeName'),
   local: (source, spec) => {
     source.requireField('path')?.checkFormat(withoutBacksteps);
     spec.requireField('nodeAffinity', 'Local volume requires node affinity');
   },
   storageos: (source) => {
-    sharedSources.storageos(source);
+    sharedSourceChecks.storageos(source);
     source.ifSet('secretRef')?.requireField('namespace');
   },
   csi: (source) => {
@@ -80,7 +80,7 @@ const sourceChecks: SourceChecks<PersistentVolumeSpec> = {
     }
   },
 };
-const checkSource = sourceUnion(sourceChecks);
+const checkSource = createSourceUnionCheck(sourceChecks);
 
 export const volumeValidator: Validator<PersistentVolume> = {
   strictFinalizers: true,
@@ -118,7 +118,7 @@ function checkSources(spec: Cursor<PersistentVolumeSpec>): void {
   const { flexVolume: _flexVolume, ...otherFields } = spec.fields;
 
   checkSource(hasEarlierSource ? spec.withValue(otherFields) : spec);
-  if (hasEarlierSource) spec.ifSet('flexVolume')?.check(sharedSources.flexVolume);
+  if (hasEarlierSource) spec.ifSet('flexVolume')?.check(sharedSourceChecks.flexVolume);
 }
 
 function checkCapacity(capacity: Cursor<StringMap>): void {
@@ -137,26 +137,26 @@ function checkAttributesClass(spec: Cursor<PersistentVolumeSpec>): void {
 }
 
 function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentVolumeSpec): void {
-  const updated = deepClone(spec.fields);
+  const newSpec = deepClone(spec.fields);
   // An update may add controllerExpandSecretRef, for volumes that were created before volume expansion
   // existed.
-  if (old.csi?.controllerExpandSecretRef === undefined) delete updated.csi?.controllerExpandSecretRef;
+  if (old.csi?.controllerExpandSecretRef === undefined) delete newSpec.csi?.controllerExpandSecretRef;
   const sourceOf = (value: PersistentVolumeSpec) =>
     toGoStruct('io.k8s.api.core.v1.PersistentVolumeSpec', { ...value }, 'core.v1.PersistentVolumeSource');
-  const difference = goDifference(sourceOf(old), sourceOf(updated));
+  const difference = goDifference(sourceOf(old), sourceOf(newSpec));
   const field = 'spec.persistentvolumesource';
   if (difference !== '')
     spec.reportedAt(field).forbidden(`${field} is immutable after creation\n${difference}`);
   spec.at('volumeMode').reportedAt('volumeMode').immutable(old.volumeMode);
   if (
     old.nodeAffinity !== undefined &&
-    !deepEqual(updated.nodeAffinity, withStableLabels(old.nodeAffinity, updated.nodeAffinity))
+    !deepEqual(newSpec.nodeAffinity, withStableLabels(old.nodeAffinity, newSpec.nodeAffinity))
   )
     spec
       .at('nodeAffinity')
       .reportedAt('nodeAffinity')
       .immutable(old.nodeAffinity, 'field is immutable, except for updating from beta label to GA');
-  if (old.volumeAttributesClassName !== undefined && updated.volumeAttributesClassName === undefined)
+  if (old.volumeAttributesClassName !== undefined && newSpec.volumeAttributesClassName === undefined)
     spec.at('volumeAttributesClassName').forbidden('update from non-nil value to nil is forbidden');
 }
 
@@ -166,14 +166,14 @@ function checkVolumeChanges(spec: Cursor<PersistentVolumeSpec>, old: PersistentV
  */
 function withStableLabels(
   old: VolumeNodeAffinity,
-  updated: VolumeNodeAffinity | undefined,
+  newAffinity: VolumeNodeAffinity | undefined,
 ): VolumeNodeAffinity {
   const requirementsOf = (affinity?: VolumeNodeAffinity) =>
     affinity?.required?.nodeSelectorTerms.flatMap(({ matchExpressions = [] }) => matchExpressions) ?? [];
-  const [copy, newRequirements] = [deepClone(old), requirementsOf(updated)];
+  const [copy, newRequirements] = [deepClone(old), requirementsOf(newAffinity)];
   for (const [at, requirement] of requirementsOf(copy).entries()) {
-    const stable = betaLabels.get(requirement.key)?.stable ?? '';
-    if (newRequirements[at]?.key === stable) requirement.key = stable;
+    const stableKey = betaLabels.get(requirement.key)?.stable ?? '';
+    if (newRequirements[at]?.key === stableKey) requirement.key = stableKey;
   }
   return copy;
 }

@@ -33,7 +33,7 @@ export const autoscalerValidator: Validator<HorizontalPodAutoscaler> = {
     spec.at('behavior').ifSet('scaleUp')?.check(checkScalingRules);
     spec.at('behavior').ifSet('scaleDown')?.check(checkScalingRules);
   },
-  status: (autoscaler) => autoscaler.at('status').nonNegative('currentReplicas', 'desiredReplicas'),
+  checkStatus: (autoscaler) => autoscaler.at('status').nonNegative('currentReplicas', 'desiredReplicas'),
 };
 
 function checkReference(reference: Cursor<CrossVersionObjectReference>): void {

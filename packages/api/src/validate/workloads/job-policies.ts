@@ -58,7 +58,7 @@ export function checkSuccessPolicy(spec: Cursor<JobSpec>): void {
     if (!indexes && !succeededCount)
       rule.required('at least one of succeededCount or succeededIndexes must be specified');
     indexes?.maxBytes(64 * 1024);
-    const total = checkIndexes(rule, 'succeededIndexes', completions).reduce(
+    const indexCount = checkIndexes(rule, 'succeededIndexes', completions).reduce(
       (sum, [from, to]) => sum + to - from + 1,
       0,
     );
@@ -69,8 +69,8 @@ export function checkSuccessPolicy(spec: Cursor<JobSpec>): void {
     );
     if (indexes)
       succeededCount?.atMost(
-        total,
-        `must be less than or equal to ${total} (the number of indexes in the specified succeededIndexes field)`,
+        indexCount,
+        `must be less than or equal to ${indexCount} (the number of indexes in the specified succeededIndexes field)`,
       );
   }
 }

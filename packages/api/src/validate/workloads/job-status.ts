@@ -17,8 +17,8 @@ function reportConditionError(status: Cursor<JobStatus>, text: string): void {
 export function checkJobStatus(job: Cursor<Job>, old: Job): void {
   const [status, spec] = [job.at('status'), job.at('spec').fields];
   status.nonNegative('active', 'succeeded', 'failed', 'ready', 'terminating');
-  const [uncounted, seenUids] = [status.at('uncountedTerminatedPods'), new Set()];
-  for (const uid of [...uncounted.itemsAt('succeeded'), ...uncounted.itemsAt('failed')])
+  const [uncountedPods, seenUids] = [status.at('uncountedTerminatedPods'), new Set()];
+  for (const uid of [...uncountedPods.itemsAt('succeeded'), ...uncountedPods.itemsAt('failed')])
     if (uid.text === '') uid.invalid('must not be empty');
     else uid.unique(seenUids);
   checkTerminalConditions(status);
@@ -27,7 +27,7 @@ export function checkJobStatus(job: Cursor<Job>, old: Job): void {
     status.at('active').atMost(0, 'active>0 is invalid for finished job');
     if (!spec.suspend || spec.completions !== 0)
       status.requireField('startTime', 'startTime is required for finished job');
-    if (seenUids.size > 0) uncounted.invalid('must be empty for finished job');
+    if (seenUids.size > 0) uncountedPods.invalid('must be empty for finished job');
   }
   checkFinishedIndexes(status, spec);
   if (isFinished) status.at('terminating').atMost(0, 'terminating>0 is invalid for finished job');
@@ -75,8 +75,8 @@ function checkFinishedIndexes(status: Cursor<JobStatus>, spec: Partial<JobSpec>)
       .ifSet('failedIndexes')
       ?.invalid('cannot set non-null failedIndexes when backoffLimitPerIndex is null');
   // Intervals within one list do not overlap, so any overlap after sorting is between the two lists.
-  const sorted = intervals.sort(([a], [b]) => a - b);
-  const overlapIndex = sorted.find(([from], at) => from <= (sorted[at - 1]?.[1] ?? -1))?.[0];
+  const sortedIntervals = intervals.sort(([a], [b]) => a - b);
+  const overlapIndex = sortedIntervals.find(([from], at) => from <= (sortedIntervals[at - 1]?.[1] ?? -1))?.[0];
   if (overlapIndex !== undefined)
     status.at('failedIndexes').invalid(`failedIndexes and completedIndexes overlap at index: ${overlapIndex}`);
 }

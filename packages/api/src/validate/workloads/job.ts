@@ -47,7 +47,7 @@ export const jobValidator: Validator<Job> = {
       name.invalid(`will not able to create pod with invalid DNS label: ${lastPodHostname}`);
     if (old !== undefined) checkJobChanges(spec, old);
   },
-  status: (job, old) => checkJobStatus(job, old),
+  checkStatus: (job, old) => checkJobStatus(job, old),
 };
 
 /** The labels that the server adds to the template of a Job without a manual selector. */

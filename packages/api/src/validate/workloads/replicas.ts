@@ -34,7 +34,7 @@ export const deploymentValidator: Validator<Deployment> = {
       ?.atLeast(spec.at('minReadySeconds').number + 1, 'must be greater than minReadySeconds');
     if (old !== undefined) spec.at('selector').immutable(old.spec?.selector);
   },
-  status(deployment, old) {
+  checkStatus(deployment, old) {
     const status = deployment.at('status');
     const countFields = ['updatedReplicas', 'readyReplicas', 'availableReplicas'] as const;
     status.nonNegative('observedGeneration', 'replicas', ...countFields, 'unavailableReplicas', 'collisionCount');
@@ -63,12 +63,12 @@ function checkStrategy(strategy: Cursor<DeploymentStrategy>): void {
   else if (type !== 'RollingUpdate') strategy.unsupported(['Recreate', 'RollingUpdate']);
   else {
     const rollingUpdate = strategy.at('rollingUpdate');
-    const [unavailable, surge] = [rollingUpdate.at('maxUnavailable'), rollingUpdate.at('maxSurge')];
-    checkIntOrPercent(unavailable);
-    checkIntOrPercent(surge);
-    if (amountOf(unavailable) === 0 && amountOf(surge) === 0)
-      unavailable.invalid('may not be 0 when `maxSurge` is 0');
-    checkAtMost100Percent(unavailable);
+    const [maxUnavailable, maxSurge] = [rollingUpdate.at('maxUnavailable'), rollingUpdate.at('maxSurge')];
+    checkIntOrPercent(maxUnavailable);
+    checkIntOrPercent(maxSurge);
+    if (amountOf(maxUnavailable) === 0 && amountOf(maxSurge) === 0)
+      maxUnavailable.invalid('may not be 0 when `maxSurge` is 0');
+    checkAtMost100Percent(maxUnavailable);
   }
 }
 
@@ -80,7 +80,7 @@ export const replicaSetValidator: Validator<ReplicaSet> = {
     checkSelectorAndTemplate(spec);
     if (old !== undefined) spec.at('selector').immutable(old.spec?.selector);
   },
-  status: (replicaSet) => checkReplicaSetStatus(replicaSet.at('status')),
+  checkStatus: (replicaSet) => checkReplicaSetStatus(replicaSet.at('status')),
 };
 
 export const replicationControllerValidator: Validator<ReplicationController> = {
@@ -96,7 +96,7 @@ export const replicationControllerValidator: Validator<ReplicationController> = 
     checkPodTemplate(template);
     checkLongRunningTemplate(template, 'ReplicationController');
   },
-  status: (controller) => checkReplicaSetStatus(controller.at('status')),
+  checkStatus: (controller) => checkReplicaSetStatus(controller.at('status')),
 };
 
 function checkReplicaSetStatus(status: Cursor<ReplicaSetStatus>): void {

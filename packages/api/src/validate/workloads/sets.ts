@@ -44,7 +44,7 @@ export const daemonSetValidator: Validator<DaemonSet> = {
     else if (strategy.fields.type !== 'OnDelete') strategy.unsupported(['RollingUpdate', 'OnDelete']);
     spec.nonNegative('revisionHistoryLimit');
   },
-  status(daemonSet, old) {
+  checkStatus(daemonSet, old) {
     const status = daemonSet.at('status');
     status.nonNegative(
       'currentNumberScheduled',
@@ -63,13 +63,13 @@ export const daemonSetValidator: Validator<DaemonSet> = {
 };
 
 function checkDaemonRollout(rollingUpdate: Cursor<RollingUpdateDaemonSet>): void {
-  const [unavailable, surge] = [rollingUpdate.at('maxUnavailable'), rollingUpdate.at('maxSurge')];
-  [unavailable, surge].forEach(checkIntOrPercent);
-  [unavailable, surge].forEach(checkAtMost100Percent);
-  if (amountOf(unavailable) !== 0 && amountOf(surge) !== 0)
-    surge.invalid('may not be set when maxUnavailable is non-zero');
-  if (amountOf(unavailable) === 0 && amountOf(surge) === 0)
-    unavailable.required('cannot be 0 when maxSurge is 0');
+  const [maxUnavailable, maxSurge] = [rollingUpdate.at('maxUnavailable'), rollingUpdate.at('maxSurge')];
+  [maxUnavailable, maxSurge].forEach(checkIntOrPercent);
+  [maxUnavailable, maxSurge].forEach(checkAtMost100Percent);
+  if (amountOf(maxUnavailable) !== 0 && amountOf(maxSurge) !== 0)
+    maxSurge.invalid('may not be set when maxUnavailable is non-zero');
+  if (amountOf(maxUnavailable) === 0 && amountOf(maxSurge) === 0)
+    maxUnavailable.required('cannot be 0 when maxSurge is 0');
 }
 
 const immutableFields = ['selector', 'serviceName', 'podManagementPolicy', 'volumeClaimTemplates'] as const;
@@ -97,7 +97,7 @@ export const statefulSetValidator: Validator<StatefulSet> = {
     if (old !== undefined && immutableFields.some((name) => !deepEqual(spec.fields[name], old.spec?.[name])))
       spec.forbidden(immutableText);
   },
-  status(statefulSet, old) {
+  checkStatus(statefulSet, old) {
     const status = statefulSet.at('status');
     const countFields = ['readyReplicas', 'currentReplicas', 'updatedReplicas', 'availableReplicas'] as const;
     status.nonNegative('replicas', ...countFields, 'observedGeneration', 'collisionCount');
@@ -113,11 +113,11 @@ function checkStatefulRollout(strategy: Cursor<StatefulSetUpdateStrategy>): void
   else if (strategy.fields.type !== 'RollingUpdate')
     strategy.invalid("must be 'RollingUpdate' or 'OnDelete'");
   else rollingUpdate?.nonNegative('partition');
-  const unavailable = rollingUpdate?.ifSet('maxUnavailable');
-  if (unavailable === undefined) return;
-  checkIntOrPercent(unavailable);
-  if (amountOf(unavailable) === 0) unavailable.invalid('cannot be 0');
-  checkAtMost100Percent(unavailable);
+  const maxUnavailable = rollingUpdate?.ifSet('maxUnavailable');
+  if (maxUnavailable === undefined) return;
+  checkIntOrPercent(maxUnavailable);
+  if (amountOf(maxUnavailable) === 0) maxUnavailable.invalid('cannot be 0');
+  checkAtMost100Percent(maxUnavailable);
 }
 
 /**
@@ -172,7 +172,7 @@ export const budgetValidator: Validator<PodDisruptionBudget> = {
     checkSelector(spec.at('selector'));
     spec.ifSet('unhealthyPodEvictionPolicy')?.oneOf();
   },
-  status(budget) {
+  checkStatus(budget) {
     checkConditions(budget.at('status').at('conditions'));
     budget.at('status').nonNegative('disruptionsAllowed', 'currentHealthy', 'desiredHealthy', 'expectedPods');
   },

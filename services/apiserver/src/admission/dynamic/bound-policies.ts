@@ -14,7 +14,7 @@ import { Lookup } from '../../storage/lookup.js';
 import type { PluginDependencies, ReviewedAttributes } from '../contract.js';
 import { Equivalents } from './equivalents.js';
 import { authorizerValues, type CelVariables } from './expressions.js';
-import { matchCriteriaOf, selectedKind } from './match.js';
+import { matchCriteriaOf, matchRequest } from './match.js';
 import { buildAdmissionRequest } from './review.js';
 
 /** The common fields of validating and mutating policies. */
@@ -72,13 +72,13 @@ export class BoundPolicies<P extends Policy, B extends Binding> {
       const policyBindings = bindings.filter(({ spec }) => spec?.policyName === policy.metadata.name);
       const { matchConstraints = {} } = policy.spec ?? {};
       if (policyBindings.length === 0) continue;
-      const matchedKind = await selectedKind(attributes, matchCriteriaOf(matchConstraints), lookups);
+      const matchedKind = await matchRequest(attributes, matchCriteriaOf(matchConstraints), lookups);
       if (matchedKind === undefined) continue;
       for (const binding of policyBindings) {
         const { matchResources } = binding.spec ?? {};
         if (
           matchResources === undefined ||
-          (await selectedKind(attributes, matchCriteriaOf(matchResources), lookups)) !== undefined
+          (await matchRequest(attributes, matchCriteriaOf(matchResources), lookups)) !== undefined
         )
           matches.push({ policy, binding, matchedKind });
       }

@@ -21,19 +21,19 @@ export class Equivalents {
     this.#cachedGroupVersions = groupVersions;
     const cachedKinds = this.#cache.get(kind.schema);
     if (cachedKinds !== undefined) return cachedKinds;
-    const storage = storageOf(kind);
+    const storageId = storageIdOf(kind);
     const otherVersions = groupVersions
       .flatMap(({ kinds }) => kinds)
-      .filter((other) => other !== kind && storageOf(other) === storage);
+      .filter((other) => other !== kind && storageIdOf(other) === storageId);
     this.#cache.set(kind.schema, otherVersions);
     return otherVersions;
   }
 }
 
 /** Versions with the same storage contain the same objects. */
-function storageOf({ custom, storedAs, group, version, kind }: KindInfo): string {
-  const stored = storedAs ?? { group, version };
-  return `${stored.group}/${custom === undefined ? stored.version : ''} ${kind}`;
+function storageIdOf({ custom, storedAs, group, version, kind }: KindInfo): string {
+  const storageVersion = storedAs ?? { group, version };
+  return `${storageVersion.group}/${custom === undefined ? storageVersion.version : ''} ${kind}`;
 }
 
 /**

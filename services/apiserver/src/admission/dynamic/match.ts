@@ -40,7 +40,7 @@ export interface MatchLookups {
  * rule, which is the version in which the webhook or policy expects the objects. Returns undefined if the
  * request is not selected.
  */
-export async function selectedKind(
+export async function matchRequest(
   attributes: ReviewedAttributes,
   criteria: MatchCriteria,
   { getNamespaceLabels, equivalents }: MatchLookups,
@@ -74,8 +74,8 @@ function matchesRule(
   if (!includesOrWildcard(rule.operations, operation) || !includesOrWildcard(rule.apiGroups, kind.group)) return false;
   if (!includesOrWildcard(rule.apiVersions, kind.version)) return false;
   const matchesResource = (rule.resources ?? []).some((pattern) => {
-    const [resource = '', sub = ''] = pattern.split('/');
-    return (resource === '*' || resource === kind.resource) && (sub === '*' || sub === subresource);
+    const [resource = '', ruleSubresource = ''] = pattern.split('/');
+    return (resource === '*' || resource === kind.resource) && (ruleSubresource === '*' || ruleSubresource === subresource);
   });
   if (!matchesResource) return false;
   const resourceNames = 'resourceNames' in rule ? (rule.resourceNames ?? []) : [];

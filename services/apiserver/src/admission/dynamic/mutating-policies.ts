@@ -59,10 +59,10 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
       const { kind, object, again } = attributes;
       // Policies and webhook configurations are exempt, so that broken ones can be repaired.
       if (kind.group === mutatingPolicyKind.group) return undefined;
-      const selected = await policies.select(attributes);
-      if (selected.length === 0) return undefined;
+      const matches = await policies.select(attributes);
+      if (matches.length === 0) return undefined;
       const failures: Failure[] = [];
-      const invocations = await resolveInvocations(policies, attributes, { selected, failures });
+      const invocations = await resolveInvocations(policies, attributes, { matches, failures });
       const previousSnapshots = again === true ? snapshotsByObject.get(object) : undefined;
       const snapshots: Snapshots = new Map();
       snapshotsByObject.set(object, snapshots);
@@ -84,24 +84,24 @@ export function mutatingPolicies(dependencies: PluginDependencies): AdmissionPlu
 async function resolveInvocations(
   policies: BoundPolicies<MutatingAdmissionPolicy, MutatingAdmissionPolicyBinding>,
   attributes: Attributes,
-  { selected, failures }: { readonly selected: readonly BoundPolicy[]; readonly failures: Failure[] },
+  { matches, failures }: { readonly matches: readonly BoundPolicy[]; readonly failures: Failure[] },
 ): Promise<Invocation[]> {
   const invocations: Invocation[] = [];
-  for (const selection of selected) {
-    const params = await policies.resolveParams(attributes, selection);
+  for (const match of matches) {
+    const params = await policies.resolveParams(attributes, match);
     if (typeof params === 'string')
       recordFailure(
-        selection,
+        match,
         { reason: 'Forbidden', message: `failed to configure binding: ${params}` },
         failures,
       );
     else
       for (const object of params) {
         const { namespace = '', name = '' } = object?.metadata ?? {};
-        const key = [selection.policy.metadata.name, selection.binding.metadata.name, namespace, name].join(
+        const key = [match.policy.metadata.name, match.binding.metadata.name, namespace, name].join(
           '/',
         );
-        invocations.push({ ...selection, params: object, key });
+        invocations.push({ ...match, params: object, key });
       }
   }
   return invocations;

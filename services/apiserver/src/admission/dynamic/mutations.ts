@@ -72,20 +72,20 @@ function decodeOrThrow(kind: KindInfo, value: unknown, createError: (message: st
  */
 function mergeApplyConfiguration(kind: KindInfo, object: KubeObject, result: Value): unknown {
   const patchError = (why: string) => new ExpressionError(`error applying patch: ${why}`);
-  const untyped = (why: string) => patchError(`failed to convert patch object to typed object: ${why}`);
+  const conversionError = (why: string) => patchError(`failed to convert patch object to typed object: ${why}`);
   const json = celToJson(result);
   const applyConfiguration = { ...(isObject(json) ? json : {}), apiVersion: groupVersionOf(kind), kind: kind.kind };
-  const { object: typed } = decodeOrThrow(kind, applyConfiguration, untyped);
-  const problem = undeclaredFieldsMessage(kind, applyConfiguration) ?? duplicateItemMessage(kind.schema, typed);
-  if (problem !== undefined) throw untyped(problem);
-  const atomicPaths = atomicFields(kind.schema, typed);
+  const { object: decodedPatch } = decodeOrThrow(kind, applyConfiguration, conversionError);
+  const problem = undeclaredFieldsMessage(kind, applyConfiguration) ?? duplicateItemMessage(kind.schema, decodedPatch);
+  if (problem !== undefined) throw conversionError(problem);
+  const atomicPaths = atomicFields(kind.schema, decodedPatch);
   if (atomicPaths.length > 0)
     throw patchError(
       `invalid ApplyConfiguration: may not mutate atomic arrays, maps or structs: ${atomicPaths.join(', ')}`,
     );
   // Decoding sets a missing metadata.name to an empty string, which must not replace the object's name.
-  const metadata = { ...typed.metadata, name: object.metadata.name };
-  return mergeIntent(kind.schema, object, { ...typed, metadata });
+  const metadata = { ...decodedPatch.metadata, name: object.metadata.name };
+  return mergeIntent(kind.schema, object, { ...decodedPatch, metadata });
 }
 
 function celToJson(value: Value): unknown {

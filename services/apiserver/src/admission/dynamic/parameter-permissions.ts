@@ -66,14 +66,14 @@ async function checkBindingAuthor(
   const { paramKind } = policy?.spec ?? {};
   if (mayReadParams(dependencies, user, paramKind, paramRef)) return undefined;
   const missingPermission = `user ${formatUser(user)} does not have "get" permission`;
-  const unable = (step: string) =>
+  const lookupFailedError = (step: string) =>
     fieldErrors.forbidden(
       'spec.paramRef',
       `unable to ${step} to determine minimum required permissions and ${missingPermission} for all groups, versions and resources`,
     );
-  if (policy === undefined) return unable(`get policy ${policyName}`);
+  if (policy === undefined) return lookupFailedError(`get policy ${policyName}`);
   if (paramKind !== undefined && parameterKind(dependencies, paramKind) === undefined)
-    return unable(`resolve paramKind &{${paramKind.apiVersion} ${paramKind.kind}}`);
+    return lookupFailedError(`resolve paramKind &{${paramKind.apiVersion} ${paramKind.kind}}`);
   return fieldErrors.forbidden('spec.paramRef', `${missingPermission} on the object referenced by paramRef`);
 }
 

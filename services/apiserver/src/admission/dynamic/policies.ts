@@ -99,9 +99,9 @@ class PolicyValidator {
         const key = `${policyAndBinding.policy}/${name}`;
         annotations.set(key, (annotations.get(key) ?? new Set<string>()).add(value));
       };
-      const startedMs = clock.monotonicMs();
+      const startedAtMs = clock.monotonicMs();
       const denials = await this.#evaluateBinding(attributes, match, publishAnnotation);
-      const seconds = (clock.monotonicMs() - startedMs) / 1000;
+      const seconds = (clock.monotonicMs() - startedAtMs) / 1000;
       for (const { reason, message, expressionIndex = 0, isConfigError } of denials) {
         const validationActions = isConfigError ? ['Deny'] : (binding.spec?.validationActions ?? []);
         const labels = {

@@ -35,7 +35,7 @@ export function verifyResponse(review: DecodedReview, request: ReviewRequest): R
   const { uid = '', allowed = false, patchType } = response;
   const isStrict = request.version === 'v1';
   if (isStrict && uid !== request.uid) throw invalidResponseError(`expected response.uid="${request.uid}", got "${uid}"`);
-  const problem = isStrict ? (review.typeFault ?? checkPatchFields(response, request)) : undefined;
+  const problem = isStrict ? (review.typeMetaError ?? checkPatchFields(response, request)) : undefined;
   if (problem !== undefined) throw invalidResponseError(problem);
   const patch = allowed && request.isMutating && response.patch ? decodePatch(response.patch) : undefined;
   if (isStrict && patch && patchType !== 'JSONPatch')
@@ -52,14 +52,14 @@ function checkPatchFields({ patch, patchType }: AdmissionResponse, { isMutating 
 }
 
 function decodePatch(text: string): unknown[] | undefined {
-  const undecodable = (why: string) => new Error(`received undecodable patch in webhook response: ${why}`);
+  const decodeError = (why: string) => new Error(`received undecodable patch in webhook response: ${why}`);
   const wrongTypeError = (value: unknown, type: string) =>
-    undecodable(`json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type jsonpatch.${type}`);
+    decodeError(`json: cannot unmarshal ${jsonTypeOf(value)} into Go value of type jsonpatch.${type}`);
   let patch: unknown;
   try {
     patch = parseExact(text) ?? [];
   } catch {
-    throw undecodable(jsonSyntaxError(text));
+    throw decodeError(jsonSyntaxError(text));
   }
   if (!Array.isArray(patch)) throw wrongTypeError(patch, 'Patch');
   for (const operation of patch) if (!isObject(operation ?? {})) throw wrongTypeError(operation, 'Operation');

@@ -23,7 +23,7 @@ export function buildAdmissionRequest(attributes: ReviewedAttributes, matchedKin
       ? { group: '', version: 'v1', kind: object.kind }
       : { group, version, kind: name };
   };
-  const sub = subresource === '' ? {} : { subResource: subresource, requestSubResource: subresource };
+  const subresourceFields = subresource === '' ? {} : { subResource: subresource, requestSubResource: subresource };
   const { namespace = '' } = object.metadata;
   const includesName = object.metadata.name !== '' && scope.request?.verb !== 'deletecollection';
   return {
@@ -31,7 +31,7 @@ export function buildAdmissionRequest(attributes: ReviewedAttributes, matchedKin
     resource: resourceOf(matchedKind),
     requestKind: kindOf(kind),
     requestResource: resourceOf(kind),
-    ...sub,
+    ...subresourceFields,
     ...(includesName ? { name: object.metadata.name } : {}),
     // For admission, a Namespace's namespace is its own name.
     ...(kind.namespaced ? { namespace } : isNamespace(kind) ? { namespace: object.metadata.name } : {}),
@@ -76,14 +76,14 @@ export async function convertRequestObjects(
     return { object: options, oldObject: null };
   }
   const targetKind = bodyKind ?? matchedKind;
-  const typed = async (original: KubeObject) => ({
+  const convertWithTypeMeta = async (original: KubeObject) => ({
     ...(await convertObject(original, bodyKind ?? kind, targetKind)),
     apiVersion: groupVersionOf(targetKind),
     kind: targetKind.kind,
   });
   return {
-    object: operation === 'DELETE' ? null : await typed(object),
-    oldObject: old === undefined ? null : await typed(old),
+    object: operation === 'DELETE' ? null : await convertWithTypeMeta(object),
+    oldObject: old === undefined ? null : await convertWithTypeMeta(old),
   };
 }
 

@@ -26,18 +26,18 @@ import { requestType } from './request-type.js';
 /** Kubernetes checks at most this many kinds per rule. */
 const kindsMax = 10;
 
-type Served = Pick<AdmissionOptions, 'customKind' | 'groupVersions'>;
+type KindLookup = Pick<AdmissionOptions, 'customKind' | 'groupVersions'>;
 
 /**
  * Returns a warning for each expression of a policy that does not fit the schemas of the kinds in its rules,
  * such as one with a misspelled field. The texts are those of Kubernetes
  * (https://kubernetes.io/docs/reference/access-authn-authz/validating-admission-policy/#type-checking).
  */
-export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served): ExpressionWarning[] {
+export function typeWarnings({ spec }: ValidatingAdmissionPolicy, lookup: KindLookup): ExpressionWarning[] {
   const { matchConstraints, validations = [], variables = [], paramKind } = spec ?? {};
   const schemas = new SchemaTypes();
-  const paramsKind = paramKind === undefined ? undefined : resolveKind(served, paramKind.apiVersion, paramKind.kind);
-  const environments = kindsInRules(matchConstraints?.resourceRules ?? [], served).map((kind) => {
+  const paramsKind = paramKind === undefined ? undefined : resolveKind(lookup, paramKind.apiVersion, paramKind.kind);
+  const environments = kindsInRules(matchConstraints?.resourceRules ?? [], lookup).map((kind) => {
     const object = schemas.kindType(kind);
     const declarations = {
       ...authorizerTypes,
@@ -49,7 +49,7 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
     };
     return { kind, environment: new CelEnvironment({ variables: withVariables(declarations, variables) }) };
   });
-  const warn = (fieldRef: string, expression = ''): ExpressionWarning[] => {
+  const checkExpression = (fieldRef: string, expression = ''): ExpressionWarning[] => {
     const messages = environments.flatMap(({ kind: { group, version, kind }, environment }) => {
       const typeOrError = expression === '' ? undefined : inferType(environment, expression);
       return typeOrError instanceof CompileError
@@ -59,8 +59,8 @@ export function typeWarnings({ spec }: ValidatingAdmissionPolicy, served: Served
     return messages.length === 0 ? [] : [{ fieldRef, warning: messages.join('\n') }];
   };
   return validations.flatMap(({ expression, messageExpression }, index) => [
-    ...warn(`spec.validations[${index}].expression`, expression),
-    ...warn(`spec.validations[${index}].messageExpression`, messageExpression),
+    ...checkExpression(`spec.validations[${index}].expression`, expression),
+    ...checkExpression(`spec.validations[${index}].messageExpression`, messageExpression),
   ]);
 }
 
@@ -92,14 +92,14 @@ function withVariables(
   return { ...declarations, variables: structOf('variables', fields) };
 }
 
-function resolveKind({ customKind }: Served, apiVersion = '', kind = ''): KindInfo | undefined {
+function resolveKind({ customKind }: KindLookup, apiVersion = '', kind = ''): KindInfo | undefined {
   const slashIndex = apiVersion.indexOf('/');
   const [group, version] = [apiVersion.slice(0, Math.max(0, slashIndex)), apiVersion.slice(slashIndex + 1)];
   return findKind({ group, version, kind }) ?? customKind?.(group, version, kind);
 }
 
 /** Returns the kinds that rules name without wildcards, sorted like in Kubernetes. */
-function kindsInRules(rules: readonly NamedRuleWithOperations[], { groupVersions }: Served): KindInfo[] {
+function kindsInRules(rules: readonly NamedRuleWithOperations[], { groupVersions }: KindLookup): KindInfo[] {
   const matchedKinds = new Set<KindInfo>();
   for (const { apiGroups = [], apiVersions = [], resources = [] } of rules) {
     if ([...apiGroups, ...apiVersions].some((name) => name.includes('*'))) continue;

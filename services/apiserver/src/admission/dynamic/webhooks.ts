@@ -29,7 +29,7 @@ import { mutatingWebhookKind, validatingWebhookKind } from '../kinds.js';
 import { nameForError } from '../shown-name.js';
 import { convertObject, Equivalents } from './equivalents.js';
 import { authorizerValues, ExpressionError, Expressions } from './expressions.js';
-import { selectedKind } from './match.js';
+import { matchRequest } from './match.js';
 import { meetsConditions } from './policy-expressions.js';
 import { replaceContent } from './replace-content.js';
 import { type ReviewResponse, webhookDenial, verifyResponse } from './response.js';
@@ -77,10 +77,10 @@ class Webhooks {
     // Configurations of webhooks and policies are exempt, so that broken ones can be repaired.
     if (attributes.kind.group === mutatingWebhookKind.group) return;
     const configurations = await this.#lookup.list<Configuration>(this.#configurationKind);
-    const sorted = [...configurations].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+    const sortedConfigurations = [...configurations].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
     let matchCount = 0;
     const round = Number('again' in attributes && attributes.again === true);
-    const hooks = sorted.flatMap(({ webhooks = [], metadata }) =>
+    const hooks = sortedConfigurations.flatMap(({ webhooks = [], metadata }) =>
       webhooks.map((hook) => ({ hook, configuration: metadata.name })),
     );
     for (const [position, { hook, configuration }] of hooks.entries()) {
@@ -98,7 +98,7 @@ class Webhooks {
     const criteria = { rules, matchPolicy, namespaceSelector, objectSelector };
     const getNamespaceLabels = async (name: string) =>
       (await this.#lookup.get(namespaceKind, '', name))?.metadata.labels ?? {};
-    const matchedKind = await selectedKind(attributes, criteria, { getNamespaceLabels, equivalents: this.#equivalents });
+    const matchedKind = await matchRequest(attributes, criteria, { getNamespaceLabels, equivalents: this.#equivalents });
     const conditions = hook.matchConditions ?? [];
     if (matchedKind === undefined || conditions.length === 0) return matchedKind;
     const { object, oldObject } = await convertRequestObjects(attributes, matchedKind);
@@ -128,7 +128,7 @@ class Webhooks {
     const { scope } = attributes;
     if (scope.dryRun && hook.sideEffects !== 'None' && hook.sideEffects !== 'NoneOnDryRun')
       throw statusErrors.badRequest(`admission webhook "${hook.name}" does not support dry run`);
-    const response = await this.#timed(attributes, hook, this.#sendReview(attributes, hook, matchedKind));
+    const response = await this.#recordDuration(attributes, hook, this.#sendReview(attributes, hook, matchedKind));
     if (response === undefined) {
       const type = this.#configurationKind === mutatingWebhookKind ? 'mutation' : 'validating';
       scope.annotate?.(`failed-open.${type}.${auditKey}`, hook.name);
@@ -141,21 +141,21 @@ class Webhooks {
     return response;
   }
 
-  async #timed(
+  async #recordDuration(
     { operation }: ReviewedAttributes,
     { name }: Webhook,
     pendingResponse: Promise<ReviewResponse | undefined>,
   ): Promise<ReviewResponse | undefined> {
     const { clock, webhook } = this.#observer;
     const type = this.#configurationKind === mutatingWebhookKind ? 'admit' : 'validating';
-    const startedMs = clock.monotonicMs();
+    const startedAtMs = clock.monotonicMs();
     let rejected = 'true';
     try {
       const response = await pendingResponse;
       rejected = String(response?.allowed === false);
       return response;
     } finally {
-      webhook({ name, type, operation, rejected }, (clock.monotonicMs() - startedMs) / 1000);
+      webhook({ name, type, operation, rejected }, (clock.monotonicMs() - startedAtMs) / 1000);
     }
   }
 

@@ -57,8 +57,8 @@ export function certificateSigning(dependencies: PluginDependencies): AdmissionP
     validate: (attributes) => {
       const { subresource, object, old } = attributes;
       if (subresource !== 'status') return;
-      const same = deepEqual(object.status ?? {}, old?.status ?? {});
-      if (!same && !isAuthorizedForSigner(dependencies, attributes, 'sign'))
+      const isUnchanged = deepEqual(object.status ?? {}, old?.status ?? {});
+      if (!isUnchanged && !isAuthorizedForSigner(dependencies, attributes, 'sign'))
         throw forbiddenError(attributes, 'sign');
     },
   };

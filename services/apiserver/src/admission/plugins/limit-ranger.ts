@@ -103,10 +103,10 @@ function podViolations({ spec }: Pod, items: readonly LimitRangeItem[]): string[
   if (spec === undefined) return [];
   const containers = [...spec.containers, ...(spec.initContainers ?? [])];
   return items.flatMap((item) => {
-    if (item.type === 'Pod') return violations(item, podAmounts(spec));
+    if (item.type === 'Pod') return findViolations(item, podAmounts(spec));
     if (item.type !== 'Container') return [];
     return containers.flatMap(({ resources }) =>
-      violations(item, { requests: resources?.requests ?? {}, limits: resources?.limits ?? {} }),
+      findViolations(item, { requests: resources?.requests ?? {}, limits: resources?.limits ?? {} }),
     );
   });
 }
@@ -123,10 +123,10 @@ function podAmounts(spec: PodSpec): RequestsAndLimits {
   return { requests: total('requests'), limits: total('limits') };
 }
 
-function violations(item: LimitRangeItem, { requests, limits }: RequestsAndLimits): string[] {
+function findViolations(item: LimitRangeItem, { requests, limits }: RequestsAndLimits): string[] {
   const { type, min = {}, max = {}, maxLimitRequestRatio = {} } = item;
   return [
-    ...sorted(min).flatMap(([name, minimum]) => {
+    ...sortedEntries(min).flatMap(([name, minimum]) => {
       const ruleText = `minimum ${name} usage per ${type} is ${minimum}`;
       const [request, limit] = [requests[name], limits[name]];
       if (request === undefined) return [`${ruleText}.  No request is specified`];
@@ -135,7 +135,7 @@ function violations(item: LimitRangeItem, { requests, limits }: RequestsAndLimit
         ? [`${ruleText}, but limit is ${limit}`]
         : [];
     }),
-    ...sorted(max).flatMap(([name, maximum]) => {
+    ...sortedEntries(max).flatMap(([name, maximum]) => {
       const ruleText = `maximum ${name} usage per ${type} is ${maximum}`;
       const [request, limit] = [requests[name], limits[name]];
       if (limit === undefined) return [`${ruleText}.  No limit is specified`];
@@ -144,7 +144,7 @@ function violations(item: LimitRangeItem, { requests, limits }: RequestsAndLimit
         ? [`${ruleText}, but request is ${request}`]
         : [];
     }),
-    ...sorted(maxLimitRequestRatio).flatMap(([name, maximum]) => {
+    ...sortedEntries(maxLimitRequestRatio).flatMap(([name, maximum]) => {
       const ruleText = `${name} max limit to request ratio per ${type} is ${maximum}`;
       const [request, limit] = [toMilliUnits(requests[name]), toMilliUnits(limits[name])];
       if (request === 0) return [`${ruleText}, but no request is specified or request is 0`];
@@ -166,8 +166,8 @@ function pvcViolations({ spec }: PersistentVolumeClaim, items: readonly LimitRan
   return items
     .filter(({ type }) => type === 'PersistentVolumeClaim')
     .flatMap(({ type, min, max = {} }) => [
-      ...violations({ type, min: min ?? {} }, { requests, limits: {} }),
-      ...sorted(max).flatMap(([name, maximum]) => {
+      ...findViolations({ type, min: min ?? {} }, { requests, limits: {} }),
+      ...sortedEntries(max).flatMap(([name, maximum]) => {
         const ruleText = `maximum ${name} usage per ${type} is ${maximum}`;
         const request = requests[name];
         if (request === undefined) return [`${ruleText}.  No request is specified`];
@@ -176,6 +176,6 @@ function pvcViolations({ spec }: PersistentVolumeClaim, items: readonly LimitRan
     ]);
 }
 
-function sorted(list: Resources): [string, string][] {
+function sortedEntries(list: Resources): [string, string][] {
   return Object.entries(list).sort(([a], [b]) => (a < b ? -1 : 1));
 }

@@ -5,7 +5,7 @@ import { nameForError } from '../shown-name.js';
 
 /** Namespaces that the apiserver creates. */
 export const systemNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
-const undeletable = new Set(['default', 'kube-system', 'kube-public']);
+const undeletableNamespaces = new Set(['default', 'kube-system', 'kube-public']);
 
 /**
  * Prevents the creation of objects in missing or terminating namespaces, and the deletion
@@ -30,7 +30,7 @@ export function namespaceLifecycle({ storage }: PluginDependencies): AdmissionPl
       ]);
     },
     validate: ({ operation, kind, object }) => {
-      if (operation !== 'DELETE' || kind !== namespaceKind || !undeletable.has(object.metadata.name)) return;
+      if (operation !== 'DELETE' || kind !== namespaceKind || !undeletableNamespaces.has(object.metadata.name)) return;
       throw statusErrors.forbidden(kind, object.metadata.name, 'this namespace may not be deleted');
     },
   };

@@ -12,7 +12,7 @@ import {
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 
 /** Error messages report CPU in millicores and memory in bytes. */
-const scales = { cpu: 1_000, memory: 1 };
+const scaleByResource = { cpu: 1_000, memory: 1 };
 
 /**
  * Rejects a resize that can never fit the pod's node. Before Kubernetes 1.36, such a resize is accepted, and
@@ -29,7 +29,7 @@ export function podResizeValidator({ authorizer }: PluginDependencies): Admissio
       const pod: Pod = object;
       const node: Node | undefined = authorizer.graph.getNode(pod.spec?.nodeName ?? '');
       if (node === undefined || deepEqual(requestsOf(pod), requestsOf(old))) return;
-      const shortages = Object.entries(scales).flatMap(([name, scale]) => {
+      const shortages = Object.entries(scaleByResource).flatMap(([name, scale]) => {
         const requested = Math.round(quantityValue(requestsOf(pod)[name]) * scale);
         const allocatable = Math.round(quantityValue(node.status?.allocatable?.[name]) * scale);
         return requested > allocatable

@@ -60,19 +60,19 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
       const labels = await getNamespaceLabels(object.metadata.namespace ?? '');
       if (scope.annotate !== undefined) {
         const policy = policyOf(labels, 'audit');
-        const podViolations = await violations(lookup, policy, pod);
+        const podViolations = await findViolations(lookup, policy, pod);
         if (podViolations.length > 0)
           scope.annotate(`${labelPrefix}audit-violations`, describeViolations('would violate', policy, podViolations));
       }
       if (kind === podKind) {
         const policy = policyOf(labels, 'enforce');
         scope.annotate?.(`${labelPrefix}enforce-policy`, `${policy.level}:${policy.version}`);
-        const podViolations = await violations(lookup, policy, pod);
+        const podViolations = await findViolations(lookup, policy, pod);
         if (podViolations.length > 0)
           throw statusErrors.forbidden(kind, object.metadata.name, describeViolations('violates', policy, podViolations));
       }
       const policy = policyOf(labels, 'warn');
-      const found = await violations(lookup, policy, pod);
+      const found = await findViolations(lookup, policy, pod);
       if (found.length > 0) scope.warn(describeViolations('would violate', policy, found));
     },
   };
@@ -83,7 +83,7 @@ export function podSecurity({ storage }: PluginDependencies): AdmissionPlugin {
  * that runs the pod as a process of the node, with the kubelet's user and files. Kubernetes has the same rule
  * for Windows HostProcess pods.
  */
-async function violations(
+async function findViolations(
   lookup: Lookup,
   policy: Policy,
   pod: { readonly metadata: Partial<Pod['metadata']>; readonly spec: PodSpec },
@@ -91,8 +91,8 @@ async function violations(
   const podViolations = evaluate(policy, pod, minorOf(lookup));
   const name = pod.spec.runtimeClassName ?? '';
   if (policy.level === 'privileged' || name === '') return podViolations;
-  const selected = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
-  if (selected?.handler !== 'process') return podViolations;
+  const runtimeClass = await lookup.get<RuntimeClass>(runtimeClassKind, '', name);
+  if (runtimeClass?.handler !== 'process') return podViolations;
   const detail = `pod must not use the RuntimeClass "${name}", which runs it as a process of the node`;
   return [...podViolations, { reason: 'host process', detail }];
 }
@@ -145,7 +145,7 @@ async function validateNamespaceLabels(
   const podsByViolation = new Map<string, string[]>();
   for (const pod of pods) {
     if (pod.spec === undefined) continue;
-    const podViolations = await violations(lookup, policy, { metadata: pod.metadata, spec: pod.spec });
+    const podViolations = await findViolations(lookup, policy, { metadata: pod.metadata, spec: pod.spec });
     if (podViolations.length === 0) continue;
     const reasons = podViolations.map(({ reason }) => reason).join(', ');
     podsByViolation.set(reasons, [...(podsByViolation.get(reasons) ?? []), pod.metadata.name]);

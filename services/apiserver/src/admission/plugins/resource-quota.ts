@@ -53,7 +53,7 @@ export function resourceQuota({ storage }: PluginDependencies): AdmissionPlugin 
   return {
     name: 'ResourceQuota',
     configuredBy: resourceQuotaKind,
-    turn: async (attributes) => {
+    lockKey: async (attributes) => {
       const quotas = await findQuotas(attributes);
       return quotas.length === 0 ? undefined : `quota/${attributes.object.metadata.namespace}`;
     },
@@ -115,11 +115,11 @@ function computeNewUsage(quota: ResourceQuota, { kind, object, old }: Attributes
   // Only increases are charged. The quota controller subtracts the amounts that an update releases.
   const increase = positiveEntries(delta);
   if (Object.keys(increase).length === 0) return undefined;
-  const unknown = Object.keys(increase)
+  const uncountedResources = Object.keys(increase)
     .filter((resource) => hard[resource] === undefined || used[resource] === undefined)
     .sort();
-  if (unknown.length > 0)
-    throw forbiddenError(`status unknown for quota: ${quota.metadata.name}, resources: ${unknown.join(',')}`);
+  if (uncountedResources.length > 0)
+    throw forbiddenError(`status unknown for quota: ${quota.metadata.name}, resources: ${uncountedResources.join(',')}`);
   const newUsage = addResources(used, increase);
   const exceededResources = Object.keys(increase).filter(
     (resource) => compareQuantities(newUsage[resource] ?? '0', hard[resource] ?? '0') > 0,

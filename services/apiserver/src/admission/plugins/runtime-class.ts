@@ -61,7 +61,7 @@ export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {
           );
       }
       if (Object.keys(nodeSelector).length > 0) spec.nodeSelector = { ...spec.nodeSelector, ...nodeSelector };
-      spec.tolerations = withoutCovered([...(spec.tolerations ?? []), ...structuredClone(tolerations)]);
+      spec.tolerations = mergeTolerations([...(spec.tolerations ?? []), ...structuredClone(tolerations)]);
     },
     validate: ({ object }) =>
       (object as Pod).spec?.overhead === undefined ? undefined : assertClassHasOverhead(object),
@@ -82,7 +82,7 @@ function resourcesEqual(a: Resources, b: Resources): boolean {
 const mergedTolerationsMax = 500;
 
 /** Removes duplicate tolerations, and tolerations that a broader toleration makes redundant. */
-function withoutCovered(tolerations: readonly Toleration[]): Toleration[] {
+function mergeTolerations(tolerations: readonly Toleration[]): Toleration[] {
   const uniqueTolerations = [...new Map(tolerations.map((toleration) => [canonicalKey(toleration), toleration])).values()];
   if (uniqueTolerations.length > mergedTolerationsMax) return uniqueTolerations;
   const neededTolerations = new Set(uniqueTolerations);

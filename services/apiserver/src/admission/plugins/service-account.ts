@@ -49,7 +49,7 @@ export function serviceAccount({ storage }: PluginDependencies): AdmissionPlugin
     if (!pod.spec?.serviceAccountName) return;
     const account = await getAccount(timers, pod);
     const [why] = enforcesMountableSecrets(account)
-      ? unlistedInEnvironment('ephemeral container', pod.spec.ephemeralContainers, account)
+      ? unlistedEnvSecrets('ephemeral container', pod.spec.ephemeralContainers, account)
       : [];
     // Kubernetes returns status 500 for this error.
     if (why !== undefined) throw apiError('', why);
@@ -99,29 +99,29 @@ function* unlistedSecrets(spec: PodSpec, account: ServiceAccount): Iterable<stri
   for (const { secret } of spec.volumes ?? [])
     if (secret && !allowedSecrets.has(secret.secretName))
       yield `volume with secret.secretName="${secret.secretName ?? ''}" ${notAllowedText(account)}`;
-  yield* unlistedInEnvironment('init container', spec.initContainers, account);
-  yield* unlistedInEnvironment('container', spec.containers, account);
+  yield* unlistedEnvSecrets('init container', spec.initContainers, account);
+  yield* unlistedEnvSecrets('container', spec.containers, account);
   const allowedPullSecrets = new Set(account.imagePullSecrets?.map(({ name }) => name));
   for (const [index, { name = '' }] of (spec.imagePullSecrets ?? []).entries())
     if (!allowedPullSecrets.has(name))
       yield `imagePullSecrets[${index}].name="${name}" ${notAllowedText(account, 'imagePullSecret')}`;
 }
 
-function* unlistedInEnvironment(
+function* unlistedEnvSecrets(
   containerType: string,
   containers: readonly Container[] | undefined,
   account: ServiceAccount,
 ): Iterable<string> {
   const allowedSecrets = new Set(account.secrets?.map(({ name }) => name));
   for (const { name, env = [], envFrom = [] } of containers ?? []) {
-    const uses = [
+    const secretRefs = [
       ...env.map((variable) => ({
         place: `envVar ${variable.name}`,
         secret: variable.valueFrom?.secretKeyRef,
       })),
       ...envFrom.map(({ secretRef }) => ({ place: 'envFrom', secret: secretRef })),
     ];
-    for (const { place, secret } of uses)
+    for (const { place, secret } of secretRefs)
       if (secret && !allowedSecrets.has(secret.name))
         yield `${containerType} ${name} with ${place} referencing secret.secretName="${secret.name ?? ''}" ${notAllowedText(account)}`;
   }

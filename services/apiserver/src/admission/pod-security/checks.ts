@@ -43,7 +43,7 @@ function describeContainers(names: readonly string[]): string {
   return `${plural('container', 'containers', names.length)} ${quoteAll(names)}`;
 }
 
-function unique(values: readonly string[]): string[] {
+function sortedUnique(values: readonly string[]): string[] {
   return [...new Set(values)].sort();
 }
 
@@ -85,7 +85,7 @@ const baselineCapabilities = new Set([
 const appArmorPrefix = 'container.apparmor.security.beta.kubernetes.io/';
 
 const appArmorProfile: Check = ({ metadata, spec }) => {
-  const wrong = Object.entries(metadata.annotations ?? {})
+  const forbiddenProfiles = Object.entries(metadata.annotations ?? {})
     .filter(
       ([key, value]) => key.startsWith(appArmorPrefix) && !/^(|runtime\/default|localhost\/.*)$/.test(value),
     )
@@ -95,7 +95,7 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
     type !== undefined && !['RuntimeDefault', 'Localhost'].includes(type);
   const podType = spec.securityContext?.appArmorProfile?.type;
   const names = violatingContainers(spec, (context) => isForbidden(context.appArmorProfile?.type));
-  const types = unique(
+  const types = sortedUnique(
     [
       podType,
       ...containersOf(spec).map((container) => container.securityContext?.appArmorProfile?.type),
@@ -103,10 +103,10 @@ const appArmorProfile: Check = ({ metadata, spec }) => {
   );
   const violators = describeViolators(isForbidden(podType), names);
   if (violators !== undefined)
-    wrong.unshift(`${violators} must not set AppArmor profile type to ${quoteAll(types)}`);
-  if (wrong.length === 0) return undefined;
-  const reason = plural('forbidden AppArmor profile', 'forbidden AppArmor profiles', wrong.length);
-  return { reason, detail: wrong.join(', ') };
+    forbiddenProfiles.unshift(`${violators} must not set AppArmor profile type to ${quoteAll(types)}`);
+  if (forbiddenProfiles.length === 0) return undefined;
+  const reason = plural('forbidden AppArmor profile', 'forbidden AppArmor profiles', forbiddenProfiles.length);
+  return { reason, detail: forbiddenProfiles.join(', ') };
 };
 
 const capabilitiesBaseline: Check = ({ spec }) => {
@@ -114,7 +114,7 @@ const capabilitiesBaseline: Check = ({ spec }) => {
     (context.capabilities?.add ?? []).filter((capability) => !baselineCapabilities.has(capability));
   const names = violatingContainers(spec, (context) => forbiddenAdditions(context).length > 0);
   if (names.length === 0) return undefined;
-  const addedCapabilities = unique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
+  const addedCapabilities = sortedUnique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
   const detail = `${describeContainers(names)} must not include ${quoteAll(addedCapabilities)} in securityContext.capabilities.add`;
   return { reason: 'non-default capabilities', detail };
 };
@@ -133,7 +133,7 @@ const capabilitiesRestricted: Check = (pod) => {
   if (containersNotDroppingAll.length > 0)
     details.push(`${describeContainers(containersNotDroppingAll)} must set securityContext.capabilities.drop=["ALL"]`);
   if (containersAddingForbidden.length > 0) {
-    const addedCapabilities = unique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
+    const addedCapabilities = sortedUnique(containersOf(spec).flatMap((container) => forbiddenAdditions(container.securityContext ?? {})));
     details.push(
       `${describeContainers(containersAddingForbidden)} must not include ${quoteAll(addedCapabilities)} in securityContext.capabilities.add`,
     );
@@ -165,9 +165,9 @@ const hostPorts: Check = ({ spec }) => {
     (container.ports ?? []).flatMap(({ hostPort = 0 }) => (hostPort === 0 ? [] : [hostPort]));
   const names = violatingContainers(spec, (_context, container) => portsOf(container).length > 0);
   if (names.length === 0) return undefined;
-  const ports = unique(containersOf(spec).flatMap(portsOf).map(String));
-  const use = `${plural('uses', 'use', names.length)} ${plural('hostPort', 'hostPorts', ports.length)}`;
-  return { reason: 'hostPort', detail: `${describeContainers(names)} ${use} ${ports.join(', ')}` };
+  const ports = sortedUnique(containersOf(spec).flatMap(portsOf).map(String));
+  const usesPhrase = `${plural('uses', 'use', names.length)} ${plural('hostPort', 'hostPorts', ports.length)}`;
+  return { reason: 'hostPort', detail: `${describeContainers(names)} ${usesPhrase} ${ports.join(', ')}` };
 };
 
 const hostProbes: Check = ({ spec, minor }) => {
@@ -177,11 +177,11 @@ const hostProbes: Check = ({ spec, minor }) => {
     );
   const names = violatingContainers(spec, (_context, container) => hostsOf(container).length > 0);
   if (minor < 34 || names.length === 0) return undefined;
-  const hosts = unique(containersOf(spec).flatMap(hostsOf));
-  const use = `${plural('uses', 'use', names.length)} probe or lifecycle ${plural('host', 'hosts', hosts.length)}`;
+  const hosts = sortedUnique(containersOf(spec).flatMap(hostsOf));
+  const usesPhrase = `${plural('uses', 'use', names.length)} probe or lifecycle ${plural('host', 'hosts', hosts.length)}`;
   return {
     reason: 'probe or lifecycle host',
-    detail: `${describeContainers(names)} ${use} ${quoteAll(hosts)}`,
+    detail: `${describeContainers(names)} ${usesPhrase} ${quoteAll(hosts)}`,
   };
 };
 
@@ -198,7 +198,7 @@ const defaultProcMount: Check = ({ spec }) => {
   const violates = ({ procMount: mount = 'Default' }: SecurityContext) => mount !== 'Default';
   const names = violatingContainers(spec, violates);
   if (names.length === 0) return undefined;
-  const mounts = unique(
+  const mounts = sortedUnique(
     containersOf(spec).flatMap(({ securityContext }) =>
       securityContext?.procMount !== undefined && violates(securityContext)
         ? [securityContext.procMount]
@@ -229,7 +229,7 @@ const seLinuxOptions: Check = ({ spec, minor }) => {
   const options = [pod, ...containersOf(spec).map((container) => container.securityContext ?? {})].map(
     (context) => context.seLinuxOptions ?? {},
   );
-  const types = unique(options.map(({ type = '' }) => type).filter((type) => !allowedTypes.includes(type)));
+  const types = sortedUnique(options.map(({ type = '' }) => type).filter((type) => !allowedTypes.includes(type)));
   const details = [
     ...(types.length > 0 ? [`${plural('type', 'types', types.length)} ${quoteAll(types)}`] : []),
     ...(options.some(({ user = '' }) => user !== '') ? ['user may not be set'] : []),
@@ -251,7 +251,7 @@ function checkSeccompTypes({ spec }: CheckedPod): Violation | undefined {
     podType,
     ...containersOf(spec).map((container) => container.securityContext?.seccompProfile?.type),
   ];
-  const values = unique(types.flatMap((type) => (type !== undefined && violates(type) ? [type] : [])));
+  const values = sortedUnique(types.flatMap((type) => (type !== undefined && violates(type) ? [type] : [])));
   const detail = `${violators} must not set securityContext.seccompProfile.type to ${quoteAll(values)}`;
   return { reason: 'seccompProfile', detail };
 }
@@ -289,8 +289,8 @@ const safeSysctls: Readonly<Record<string, number>> = {
 
 const sysctls: Check = ({ spec, minor }) => {
   const names = (spec.securityContext?.sysctls ?? []).map(({ name }) => name);
-  const wrong = names.filter((name) => minor < (getField(safeSysctls, name) ?? Number.POSITIVE_INFINITY));
-  return wrong.length === 0 ? undefined : { reason: 'forbidden sysctls', detail: wrong.join(', ') };
+  const forbiddenSysctls = names.filter((name) => minor < (getField(safeSysctls, name) ?? Number.POSITIVE_INFINITY));
+  return forbiddenSysctls.length === 0 ? undefined : { reason: 'forbidden sysctls', detail: forbiddenSysctls.join(', ') };
 };
 
 const windowsHostProcess: Check = ({ spec }) => {
@@ -326,15 +326,15 @@ const allowedVolumeFields = new Set<keyof Volume>([
 
 const restrictedVolumes: Check = ({ spec }) => {
   const isAllowed = (type: string) => [...allowedVolumeFields].some((allowed) => allowed === type);
-  const wrong = (spec.volumes ?? []).flatMap((volume) => {
+  const forbiddenVolumes = (spec.volumes ?? []).flatMap((volume) => {
     const type = Object.keys(volume).find((key) => !isAllowed(key));
     return type === undefined ? [] : [{ name: volume.name, type }];
   });
-  if (wrong.length === 0) return undefined;
-  const types = unique(wrong.map(({ type }) => type));
-  const names = wrong.map(({ name }) => name);
-  const use = `${plural('uses', 'use', names.length)} restricted volume ${plural('type', 'types', types.length)}`;
-  const detail = `${plural('volume', 'volumes', names.length)} ${quoteAll(names)} ${use} ${quoteAll(types)}`;
+  if (forbiddenVolumes.length === 0) return undefined;
+  const types = sortedUnique(forbiddenVolumes.map(({ type }) => type));
+  const names = forbiddenVolumes.map(({ name }) => name);
+  const usesPhrase = `${plural('uses', 'use', names.length)} restricted volume ${plural('type', 'types', types.length)}`;
+  const detail = `${plural('volume', 'volumes', names.length)} ${quoteAll(names)} ${usesPhrase} ${quoteAll(types)}`;
   return { reason: 'restricted volume types', detail };
 };
 

@@ -29,11 +29,11 @@ type Labels = Readonly<Record<string, string>> | undefined;
  */
 export function policyOf(labels: Labels, mode: Mode): Policy {
   const hasValidEnforceLevel = Object.hasOwn(checksByLevel, labels?.[`${labelPrefix}enforce`] ?? '');
-  const source =
+  const sourceMode =
     mode === 'warn' && hasValidEnforceLevel && labels?.[`${labelPrefix}warn`] === undefined ? 'enforce' : mode;
-  const level = labels?.[`${labelPrefix}${source}`];
+  const level = labels?.[`${labelPrefix}${sourceMode}`];
   const version =
-    labels?.[`${labelPrefix}${mode}-version`] ?? labels?.[`${labelPrefix}${source}-version`] ?? 'latest';
+    labels?.[`${labelPrefix}${mode}-version`] ?? labels?.[`${labelPrefix}${sourceMode}-version`] ?? 'latest';
   const effectiveLevel =
     level === undefined ? 'privileged' : getField(checksByLevel, level) === undefined ? 'restricted' : level;
   return { level: effectiveLevel, version: parseMinor(version) === undefined ? 'latest' : version };

@@ -1,4 +1,4 @@
-import { type RoleTable, writesEvents } from './rules.js';
+import { type RoleTable, writeEventsRule } from './rules.js';
 
 /*
  * Kubernetes' default ClusterRoles
@@ -99,7 +99,7 @@ const kubeletRules = [
 /** Rules of the Node authorizer for resources that do not depend on its graph. */
 export const nodeRules = [
   ...kubeletRules,
-  writesEvents,
+  writeEventsRule,
   'create delete patch read update | resource.k8s.io | resourceslices',
 ];
 
@@ -132,7 +132,7 @@ export const clusterRoles: RoleTable = {
   'system:heapster': ['read | - | events namespaces nodes pods', 'read | extensions | deployments'],
   'system:kube-aggregator': ['read | - | endpoints services'],
   'system:kube-controller-manager': [
-    writesEvents,
+    writeEventsRule,
     ...leaderElectionRules('kube-controller-manager'),
     'create | - | secrets serviceaccounts',
     'delete | - | secrets',
@@ -144,7 +144,7 @@ export const clusterRoles: RoleTable = {
   ],
   'system:kube-dns': ['list watch | - | endpoints services'],
   'system:kube-scheduler': [
-    writesEvents,
+    writeEventsRule,
     'create | coordination.k8s.io | leases',
     'read update | coordination.k8s.io | leases | kube-scheduler',
     'read write | coordination.k8s.io | leasecandidates',
@@ -179,11 +179,11 @@ export const clusterRoles: RoleTable = {
   ],
   'system:node': [...kubeletRules, 'get | - | serviceaccounts'],
   'system:node-bootstrapper': ['create read | certificates.k8s.io | certificatesigningrequests'],
-  'system:node-problem-detector': ['get | - | nodes', 'patch | - | nodes/status', writesEvents],
+  'system:node-problem-detector': ['get | - | nodes', 'patch | - | nodes/status', writeEventsRule],
   'system:node-proxier': [
     'list watch | - | endpoints services',
     'read | - | nodes',
-    writesEvents,
+    writeEventsRule,
     'list watch | discovery.k8s.io | endpointslices',
     'list watch | networking.k8s.io | servicecidrs',
   ],
@@ -192,7 +192,7 @@ export const clusterRoles: RoleTable = {
     'read update | - | persistentvolumeclaims',
     'read | storage.k8s.io | storageclasses',
     'watch | - | events',
-    writesEvents,
+    writeEventsRule,
   ],
   'system:public-info-viewer': [`get | ${publicInfoPaths}`],
   'system:service-account-issuer-discovery': [

@@ -1,5 +1,5 @@
 import type { FeatureName } from '@kubelab/api';
-import { type RoleTable, writesEvents } from './rules.js';
+import { type RoleTable, writeEventsRule } from './rules.js';
 
 export const readTrustBundlesRule = 'read | certificates.k8s.io | clustertrustbundles';
 
@@ -19,7 +19,7 @@ export const featureRoles: readonly (readonly [FeatureName, RoleTable])[] = [
       'system:controller:kube-apiserver-serving-clustertrustbundle-publisher': [
         'attest | certificates.k8s.io | signers | kubernetes.io/kube-apiserver-serving',
         'create delete list update watch | certificates.k8s.io | clustertrustbundles',
-        writesEvents,
+        writeEventsRule,
       ],
     },
   ],
@@ -30,7 +30,7 @@ export const featureRoles: readonly (readonly [FeatureName, RoleTable])[] = [
         'delete read | - | pods',
         'patch update | - | pods/status',
         'read | resource.k8s.io | deviceclasses resourceclaims resourceslices',
-        writesEvents,
+        writeEventsRule,
       ],
     },
   ],

@@ -1,6 +1,6 @@
 import type { PolicyRule } from '@kubelab/api';
 
-const shorthands: Readonly<Record<string, readonly string[]>> = {
+const verbShorthands: Readonly<Record<string, readonly string[]>> = {
   read: ['get', 'list', 'watch'],
   write: ['create', 'delete', 'deletecollection', 'patch', 'update'],
 };
@@ -15,7 +15,7 @@ export function parseRule(line: string): PolicyRule {
   const [verbs = [], groupsOrPaths = [], resources, resourceNames] = line
     .split('|')
     .map((part) => part.trim().split(/\s+/));
-  const expandedVerbs = [...new Set(verbs.flatMap((verb) => shorthands[verb] ?? [verb]))].sort();
+  const expandedVerbs = [...new Set(verbs.flatMap((verb) => verbShorthands[verb] ?? [verb]))].sort();
   if (resources === undefined) return { nonResourceURLs: [...groupsOrPaths].sort(), verbs: expandedVerbs };
   const apiGroups = groupsOrPaths.map((group) => (group === '-' ? '' : group)).sort();
   const rule = { apiGroups, resources: [...resources].sort(), verbs: expandedVerbs };
@@ -25,4 +25,4 @@ export function parseRule(line: string): PolicyRule {
 /** Maps a role name to its rules, in the notation of `parseRule`. */
 export type RoleTable = Readonly<Record<string, readonly string[]>>;
 
-export const writesEvents = 'create patch update | - events.k8s.io | events';
+export const writeEventsRule = 'create patch update | - events.k8s.io | events';

@@ -18,7 +18,7 @@ export function bootstrapTokenVerifier(dependencies: {
   readonly lookUp: LookUp;
 }): TokenVerifier {
   return async (token, audiences) => {
-    const [, tokenId = '', secret = ''] = tokenPattern.exec(token) ?? [];
+    const [, tokenId = '', tokenSecret = ''] = tokenPattern.exec(token) ?? [];
     if (tokenId === '') return undefined;
     const secretObject = (await dependencies.lookUp(secretKind, 'kube-system', `bootstrap-token-${tokenId}`)) as
       | Secret
@@ -29,7 +29,7 @@ export function bootstrapTokenVerifier(dependencies: {
       secretObject.metadata.deletionTimestamp !== undefined ||
       secretObject.type !== 'bootstrap.kubernetes.io/token' ||
       readField('token-id') !== tokenId ||
-      !constantTimeEqual(readField('token-secret'), secret)
+      !constantTimeEqual(readField('token-secret'), tokenSecret)
     )
       return invalidToken('there is no such bootstrap token');
     const expiration = readField('expiration');

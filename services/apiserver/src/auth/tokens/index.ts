@@ -2,15 +2,15 @@ import {
   generateSigningKeyPem,
   jsonWebKey,
   type ServiceAccountKeys,
-  serviceAccountKeys,
+  parseServiceAccountKeys,
 } from '@kubelab/pki/tokens';
 import type { World } from '@kubelab/world';
 import { objectKeyText } from '../../storage/keys.js';
 import type { Storage } from '../../storage/storage.js';
 import type { TokenAuthenticator } from '../authenticate.js';
 import { bootstrapTokenVerifier } from './bootstrap-token.js';
-import { type LookUp, serviceAccountTokens } from './service-account.js';
-import { type StaticTokens, staticTokens } from './static-tokens.js';
+import { type LookUp, serviceAccountTokenVerifier } from './service-account.js';
+import { type StaticTokens, staticTokenVerifier } from './static-tokens.js';
 import { invalidToken } from './verdict.js';
 
 /** kubeadm's default, which clients in pods expect. */
@@ -35,7 +35,7 @@ export interface TokenConfig {
  * tokens are valid only for this instance and until it exits. For several instances, configure the shared
  * keys of their cluster's pki.
  */
-export function defaultTokenConfig(keys = serviceAccountKeys(generateSigningKeyPem(), '')): TokenConfig {
+export function defaultTokenConfig(keys = parseServiceAccountKeys(generateSigningKeyPem(), '')): TokenConfig {
   return { keys, issuer: defaultIssuer, audiences: [defaultIssuer], staticTokens: new Map() };
 }
 
@@ -53,16 +53,16 @@ export class Tokens implements TokenAuthenticator {
     this.lookUp = createLookUp(storage);
     const { lookUp } = this;
     this.#verifiers = [
-      staticTokens(config.staticTokens),
-      serviceAccountTokens({ world, issuer: config.issuer, keys: config.keys, lookUp }),
+      staticTokenVerifier(config.staticTokens),
+      serviceAccountTokenVerifier({ world, issuer: config.issuer, keys: config.keys, lookUp }),
       bootstrapTokenVerifier({ world, lookUp }),
     ];
   }
 
   async authenticate(token: string, audiences = this.config.audiences) {
     for (const verify of this.#verifiers) {
-      const verdict = await verify(token, audiences);
-      if (verdict !== undefined) return verdict;
+      const result = await verify(token, audiences);
+      if (result !== undefined) return result;
     }
     return invalidToken('invalid bearer token');
   }

@@ -41,7 +41,7 @@ export interface ServiceAccountTokenDependencies {
  * Maximum of tokens whose verified signature is cached. Expiry and bound
  * objects are checked for each request.
  */
-const verifiedMax = 1_024;
+const cachedTokensMax = 1_024;
 /**
  * Tokens remain valid this long after the deletion of their object, so that a
  * terminating pod can finish its work.
@@ -54,23 +54,23 @@ const extraKeyDomain = 'authentication.kubernetes.io';
  * intended for one of the audiences, and is bound to objects that still exist with the same uid (KEP-1205,
  * KEP-2799). Deleting such an object revokes the token as soon as this server's cache contains the deletion.
  */
-export function serviceAccountTokens(dependencies: ServiceAccountTokenDependencies): TokenVerifier {
-  const verified = new Map<string, JwtClaims>();
-  const verifiedClaims = (token: string): JwtClaims | undefined => {
+export function serviceAccountTokenVerifier(dependencies: ServiceAccountTokenDependencies): TokenVerifier {
+  const claimsCache = new Map<string, JwtClaims>();
+  const verifySignature = (token: string): JwtClaims | undefined => {
     const digest = createHash('sha256').update(token).digest('base64url');
-    const cached = verified.get(digest);
+    const cached = claimsCache.get(digest);
     if (cached !== undefined) return cached;
     const claims = verifyJwt(dependencies.keys.publicKeys, token);
     if (claims === undefined) return undefined;
-    const [oldest] = verified.keys();
-    if (verified.size >= verifiedMax && oldest !== undefined) verified.delete(oldest);
-    verified.set(digest, claims);
+    const [oldest] = claimsCache.keys();
+    if (claimsCache.size >= cachedTokensMax && oldest !== undefined) claimsCache.delete(oldest);
+    claimsCache.set(digest, claims);
     return claims;
   };
   return async (token, audiences) => {
     const issuer = unverifiedClaims(token)?.iss;
     if (issuer !== dependencies.issuer && issuer !== legacyIssuer) return undefined;
-    const claims = verifiedClaims(token);
+    const claims = verifySignature(token);
     if (claims === undefined) return invalidToken('the signature is of none of the accepted keys');
     return issuer === legacyIssuer
       ? validateLegacyToken(dependencies, claims, token, audiences)

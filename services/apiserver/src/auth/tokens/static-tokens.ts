@@ -34,7 +34,7 @@ export function readStaticTokens(text: string): StaticTokens {
   return usersByDigest;
 }
 
-export function staticTokens(tokens: StaticTokens): TokenVerifier {
+export function staticTokenVerifier(tokens: StaticTokens): TokenVerifier {
   return async (token, audiences) => {
     const user = tokens.get(digestOf(token));
     return user === undefined ? undefined : { isValid: true, user, audiences };

@@ -40,7 +40,7 @@ export function childOccurrencesMax(schema: Schema, count: number | undefined): 
 export class RuleCosts {
   readonly errors: FieldError[] = [];
   readonly #costlyRules: { readonly field: string; readonly cost: number }[] = [];
-  #total = 0;
+  #schemaCost = 0;
 
   /**
    * `count` is how often the rule can be evaluated for an object. If it is undefined, the maximum request
@@ -66,20 +66,20 @@ export class RuleCosts {
       this.errors.push(
         fieldErrors.forbidden(field, overBudgetMessage(`estimated ${expressionField} cost`, totalCost, expressionCostMax)),
       );
-    this.#total = Math.min(saturationLimit, this.#total + totalCost);
+    this.#schemaCost = Math.min(saturationLimit, this.#schemaCost + totalCost);
     if (totalCost >= schemaCostMax / 100) this.#costlyRules.push({ field, cost: totalCost });
   }
 
   /** Returns all errors, including an error if the schema's total cost exceeds its limit. */
   finish(field: string): FieldError[] {
-    if (this.#total <= schemaCostMax) return this.errors;
+    if (this.#schemaCost <= schemaCostMax) return this.errors;
     const why = 'contributed to estimated rule cost total exceeding cost limit for entire OpenAPIv3 schema';
     const costliestRules = [...this.#costlyRules].sort((a, b) => b.cost - a.cost).slice(0, reportedRulesMax);
     const subject = 'x-kubernetes-validations estimated rule cost total for entire OpenAPIv3 schema';
     return [
       ...this.errors,
       ...costliestRules.map((rule) => fieldErrors.forbidden(rule.field, why)),
-      fieldErrors.forbidden(field, overBudgetMessage(subject, this.#total, schemaCostMax)),
+      fieldErrors.forbidden(field, overBudgetMessage(subject, this.#schemaCost, schemaCostMax)),
     ];
   }
 }

@@ -30,7 +30,7 @@ import {
   type Value,
 } from '@kubelab/api/cel';
 import { childOccurrencesMax, RuleCosts } from './rule-costs.js';
-import { itemTypeName, propertyTypeName, type SchemaType, SchemaTypes, valueName } from './schema-type.js';
+import { itemTypeName, propertyTypeName, type SchemaType, SchemaTypes, valueTypeName } from './schema-type.js';
 
 /** Kubernetes' cost limits for one rule and for all rules of an object. */
 const ruleCostMax = 1_000_000;
@@ -175,7 +175,7 @@ class Compiler {
         ? undefined
         : this.compileNode(additionalSchema, {
             path: `${path}.additionalProperties`,
-            name: valueName(typeName),
+            name: valueTypeName(typeName),
             occurrencesMax,
             isResource: isEmbedded(additionalSchema),
             keylessListPath,
@@ -307,7 +307,7 @@ class RuleEvaluator {
   readonly errors: FieldError[] = [];
   readonly #budget: Budget = budgetOf(objectCostMax);
   readonly #warn: ((text: string) => void) | undefined;
-  #stopped = false;
+  #isOverBudget = false;
 
   /** Without `warn`, violations in unchanged values are errors too. */
   constructor(warn?: (text: string) => void) {
@@ -328,7 +328,7 @@ class RuleEvaluator {
     const parent = { schema: node.schema, ...position };
     const { value, old, path } = parent;
     // Rules of nullable fields apply only to non-null values.
-    if (value === null || value === undefined || this.#stopped) return;
+    if (value === null || value === undefined || this.#isOverBudget) return;
     this.#evaluateRules(node, parent);
     if (Array.isArray(value) && node.items !== undefined)
       for (const [index, item] of value.entries())
@@ -360,7 +360,7 @@ class RuleEvaluator {
     const self = fromJson(value, type);
     const oldSelf = old === undefined ? undefined : fromJson(old, type);
     for (const compiledRule of rules) {
-      if (this.#stopped) return;
+      if (this.#isOverBudget) return;
       const { rule, usesOldSelf } = compiledRule;
       const isOldSelfOptional = rule.optionalOldSelf === true;
       if (usesOldSelf && old === undefined && !isOldSelfOptional) continue;
@@ -379,7 +379,7 @@ class RuleEvaluator {
       if (this.#evaluate(program, context) === true) return;
     } catch (error) {
       if (error instanceof BudgetError) {
-        this.#stopped = true;
+        this.#isOverBudget = true;
         addError(
           this.#budget.remaining <= 0
             ? 'validation failed due to running out of cost budget, no further validation rules will be run'

@@ -86,7 +86,7 @@ export class SchemaTypes {
   #objectTypeOf(schema: Schema, isResource: boolean, typeName: string): SchemaType | undefined {
     const valueSchema = additionalPropertiesOf(schema);
     if (valueSchema !== undefined) {
-      const value = this.typeOf(valueSchema, isEmbedded(valueSchema), valueName(typeName));
+      const value = this.typeOf(valueSchema, isEmbedded(valueSchema), valueTypeName(typeName));
       if (value === undefined) return undefined;
       const sizeMax = schema.maxProperties ?? Math.floor((requestBytesMax - 2) / (value.bytesMin + 6));
       return { type: { ...mapOf(types.string, value.type), sizeMax }, bytesMin: 2 };
@@ -112,7 +112,7 @@ export class SchemaTypes {
 }
 
 export const itemTypeName = (list: string) => `${list}.@idx`;
-export const valueName = (map: string) => `${map}.@elem`;
+export const valueTypeName = (map: string) => `${map}.@elem`;
 export const propertyTypeName = (object: string, property: string) => `${object}.${property}`;
 
 function stringTypeOf({ format = '', maxLength, enum: values = [] }: Schema): SchemaType {

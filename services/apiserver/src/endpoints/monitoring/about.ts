@@ -10,15 +10,15 @@ export type AboutPages = ReadonlyMap<string, (call: ApiCall) => ApiReply>;
 const paths = ['/flagz', '/healthz', '/livez', '/metrics', '/readyz', '/version'];
 
 export function createAboutPages(world: World, flags: object = {}): AboutPages {
-  const startedMs = world.clock.nowMs();
+  const startedAtMs = world.clock.nowMs();
   const pages = new Map([
     ['/version', (call: ApiCall): ApiReply => reply(call, 200, versionInfo(world), jsonForm)],
   ]);
   if (hasFeature(world, 'ComponentStatusz'))
     pages.set('/statusz', (call) => {
       const status = {
-        startTime: timestamp(startedMs),
-        uptimeSeconds: Math.floor((world.clock.nowMs() - startedMs) / 1000),
+        startTime: timestamp(startedAtMs),
+        uptimeSeconds: Math.floor((world.clock.nowMs() - startedAtMs) / 1000),
         goVersion: 'none',
         binaryVersion: gitVersionOf(world).slice(1),
         emulationVersion: `1.${minorOf(world)}`,

@@ -11,7 +11,7 @@ import {
 import { column, nameColumn } from '@kubelab/api/printing';
 import { StoreError } from '@kubelab/store';
 import type { World } from '@kubelab/world';
-import { tableOf } from '../../printers/table.js';
+import { tableWithColumns } from '../../printers/table.js';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
 import type { RequestInfo } from '../../request/request-info.js';
 import type { Storage } from '../../storage/storage.js';
@@ -62,7 +62,7 @@ export async function serveComponentStatuses(
       metadata: {},
       version: form.version,
     };
-    return reply(call, 200, tableOf(columns, matchingStatuses, options), form);
+    return reply(call, 200, tableWithColumns(columns, matchingStatuses, options), form);
   }
   const [first] = matchingStatuses;
   if (info.name !== '' && first !== undefined) return reply(call, 200, first, form);
@@ -71,7 +71,7 @@ export async function serveComponentStatuses(
   return reply(call, 200, list, jsonForm);
 }
 
-function status(name: string, message: string, error?: string): ComponentStatus {
+function buildStatus(name: string, message: string, error?: string): ComponentStatus {
   const condition =
     error === undefined
       ? { type: 'Healthy', status: 'True', message }
@@ -91,11 +91,11 @@ async function checkLeaderLease(
   try {
     const lease = (await storage.get(leaseKind, 'kube-system', `kube-${name}`)) as Lease | undefined;
     const { holderIdentity = '', renewTime, leaseDurationSeconds = 0 } = lease?.spec ?? {};
-    if (holderIdentity === '' || renewTime === undefined) return status(name, '', 'nobody leads');
+    if (holderIdentity === '' || renewTime === undefined) return buildStatus(name, '', 'nobody leads');
     const expiredForMs = world.clock.nowMs() - Date.parse(renewTime) - leaseDurationSeconds * 1000;
     if (expiredForMs > 0)
-      return status(name, '', `the lease of ${holderIdentity} ran out ${Math.ceil(expiredForMs / 1000)} s ago`);
-    return status(name, 'ok');
+      return buildStatus(name, '', `the lease of ${holderIdentity} ran out ${Math.ceil(expiredForMs / 1000)} s ago`);
+    return buildStatus(name, 'ok');
   } catch (error) {
     return errorStatus(name, error);
   }
@@ -104,13 +104,13 @@ async function checkLeaderLease(
 async function checkEtcd(storage: Storage): Promise<ComponentStatus> {
   try {
     await storage.currentRevision();
-    return status('etcd-0', 'ok');
+    return buildStatus('etcd-0', 'ok');
   } catch (error) {
     return errorStatus('etcd-0', error);
   }
 }
 
 function errorStatus(name: string, error: unknown): ComponentStatus {
-  if (error instanceof StoreError || error instanceof ApiError) return status(name, '', error.message);
+  if (error instanceof StoreError || error instanceof ApiError) return buildStatus(name, '', error.message);
   throw error;
 }

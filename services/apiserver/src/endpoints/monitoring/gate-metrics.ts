@@ -64,7 +64,7 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
     );
   const pluginDurations = durationHistogram('controller', ['name', ...stepLabels]);
   const phaseDurations = durationHistogram('step', stepLabels);
-  const webhooks = durationHistogram('webhook', ['name', ...stepLabels], [...admissionBuckets, 10, 25]);
+  const webhookDurations = durationHistogram('webhook', ['name', ...stepLabels], [...admissionBuckets, 10, 25]);
   const checkPrefix = 'apiserver_validating_admission_policy_check';
   const checkLabels = ['policy', 'policy_binding', 'error_type', 'enforcement_action'];
   const checkCounter = metrics.counter(`${checkPrefix}_total`, 'Failed validations of policies.', checkLabels);
@@ -78,7 +78,7 @@ function admissionObserver(clock: World['clock'], metrics: Metrics): AdmissionOb
     clock,
     plugin: (labels) => pluginDurations.observer(labels),
     phase: (labels) => phaseDurations.observer(labels),
-    webhook: (labels, seconds) => webhooks.observe(labels, seconds),
+    webhook: (labels, seconds) => webhookDurations.observe(labels, seconds),
     policy: (labels, seconds) => {
       checkCounter.add(labels);
       checkDurations.observe(labels, seconds);
@@ -96,9 +96,9 @@ function ruleTimer(clock: World['clock'], metrics: Metrics): RuleTimer {
     );
   const histogramByStep = { compilation: durationHistogram('compilation'), evaluation: durationHistogram('evaluation') };
   return (step, work) => {
-    const startedMs = clock.monotonicMs();
+    const startedAtMs = clock.monotonicMs();
     const result = work();
-    histogramByStep[step].observe({}, (clock.monotonicMs() - startedMs) / 1000);
+    histogramByStep[step].observe({}, (clock.monotonicMs() - startedAtMs) / 1000);
     return result;
   };
 }

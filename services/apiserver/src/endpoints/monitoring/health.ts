@@ -66,9 +66,9 @@ export function serveHealth(checks: HealthChecks, call: ApiCall, path: string): 
     failedChecks.push(check);
     return `[-]${check.name} failed: reason withheld`;
   });
-  const unknown = excludedNames.filter((name) => endpointChecks.every((check) => check.name !== name));
-  if (unknown.length > 0) {
-    const names = unknown.map((name) => JSON.stringify(name)).join(', ');
+  const unknownNames = excludedNames.filter((name) => endpointChecks.every((check) => check.name !== name));
+  if (unknownNames.length > 0) {
+    const names = unknownNames.map((name) => JSON.stringify(name)).join(', ');
     lines.push(`warn: some health checks cannot be excluded: no matches for ${names}`);
   }
   const report = `${lines.join('\n')}\n${endpoint} check`;

@@ -146,7 +146,7 @@ export class MetricsApi {
   async #fetchReport(node: Node): Promise<UsageReport | undefined> {
     const kubelet = await openKubelet(node, { context: this.#context, tls: this.#tls });
     try {
-      return readReport(await kubelet.usage(requestTimeoutMs));
+      return readReport(await kubelet.fetchUsage(requestTimeoutMs));
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       return undefined;
@@ -220,12 +220,12 @@ function readReport(value: unknown): UsageReport | undefined {
     return undefined;
   const nodes = new Map<string, Usage>();
   for (const node of objectsIn(value.nodes)) {
-    const usage = usageOf(node);
+    const usage = parseUsage(node);
     if (usage !== undefined) nodes.set(usage.name, usage);
   }
   const pods = new Map<string, (Usage & { readonly name: string })[]>();
   for (const pod of objectsIn(value.pods)) {
-    const containers = objectsIn(pod.containers).flatMap((container) => usageOf(container) ?? []);
+    const containers = objectsIn(pod.containers).flatMap((container) => parseUsage(container) ?? []);
     pods.set(`${String(pod.namespace)}/${String(pod.name)}`, containers);
   }
   return { timeMs: value.timeMs, windowMs: value.windowMs, nodes, pods };
@@ -235,9 +235,9 @@ function objectsIn(value: unknown): Record<string, unknown>[] {
   return Array.isArray(value) ? value.filter(isObject) : [];
 }
 
-function usageOf(value: Record<string, unknown>): (Usage & { readonly name: string }) | undefined {
+function parseUsage(value: Record<string, unknown>): (Usage & { readonly name: string }) | undefined {
   const { name, cpuNanoCores, memoryBytes } = value;
-  const understood =
+  const isValid =
     typeof name === 'string' && typeof cpuNanoCores === 'number' && typeof memoryBytes === 'number';
-  return understood ? { name, cpuNanoCores, memoryBytes } : undefined;
+  return isValid ? { name, cpuNanoCores, memoryBytes } : undefined;
 }

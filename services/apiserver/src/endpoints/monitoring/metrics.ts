@@ -23,7 +23,7 @@ const requestLabels = [
   'component',
 ];
 const readLabels = requestLabels.filter((label) => label !== 'dry_run');
-const storeStatusMs = 1_000;
+const storeStatusTimeoutMs = 1_000;
 
 interface MeasuredRequest {
   readonly call: ApiCall;
@@ -41,7 +41,7 @@ export class ApiMetrics {
   readonly #requestCounter;
   readonly #durations;
   readonly #watchEventCounter;
-  readonly #sizes;
+  readonly #responseSizes;
   readonly #longRunningGauge;
   readonly #deprecatedGauge;
   readonly #storeSize;
@@ -58,7 +58,7 @@ export class ApiMetrics {
       requestLabels,
       requestBuckets,
     );
-    this.#sizes = metrics.histogram(
+    this.#responseSizes = metrics.histogram(
       'apiserver_response_sizes',
       'Size of the responses to gets and lists in bytes, before compression.',
       readLabels,
@@ -88,7 +88,7 @@ export class ApiMetrics {
     const labels = labelsOf(request);
     if (!request.isLongRunning) this.#durations.observe(labels, seconds);
     if (request.call.method === 'GET' && body instanceof Uint8Array)
-      this.#sizes.observe(labels, body.byteLength);
+      this.#responseSizes.observe(labels, body.byteLength);
     this.#requestCounter.add(Object.assign(labels, { code: String(code) }));
   }
 
@@ -99,7 +99,7 @@ export class ApiMetrics {
       size += chunk.bytes.byteLength;
       yield chunk;
     }
-    this.#sizes.observe(labelsOf(request), size);
+    this.#responseSizes.observe(labelsOf(request), size);
   }
 
   /** Counts a stream until the returned function is called, which also calls `release`. */
@@ -121,7 +121,7 @@ export class ApiMetrics {
   /** Asks the store for its size. The metric has no value while the store does not respond. */
   async measureStore(store: Store): Promise<void> {
     try {
-      const { dbBytes } = await store.status({ deadlineMs: storeStatusMs });
+      const { dbBytes } = await store.status({ deadlineMs: storeStatusTimeoutMs });
       this.#storeSize.set({ storage_cluster_id: 'etcd-0' }, dbBytes);
     } catch (error) {
       if (!(error instanceof StoreError)) throw error;
@@ -167,20 +167,20 @@ export function meteredStore(store: Store, world: Pick<World, 'clock'>, metrics:
     ['operation'],
     requestBuckets,
   );
-  const timed = async <T>(operation: string, work: Promise<T>): Promise<T> => {
-    const startedMs = world.clock.monotonicMs();
+  const measure = async <T>(operation: string, work: Promise<T>): Promise<T> => {
+    const startedAtMs = world.clock.monotonicMs();
     try {
       return await work;
     } finally {
-      durations.observe({ operation }, (world.clock.monotonicMs() - startedMs) / 1000);
+      durations.observe({ operation }, (world.clock.monotonicMs() - startedAtMs) / 1000);
     }
   };
   return {
     range: (request, options) =>
-      timed(request.rangeEnd === undefined ? 'get' : 'list', store.range(request, options)),
-    txn: (request, options) => timed('txn', store.txn(request, options)),
+      measure(request.rangeEnd === undefined ? 'get' : 'list', store.range(request, options)),
+    txn: (request, options) => measure('txn', store.txn(request, options)),
     watch: (request, options) => store.watch(request, options),
-    compact: (revision, options) => timed('compact', store.compact(revision, options)),
+    compact: (revision, options) => measure('compact', store.compact(revision, options)),
     leaseGrant: (request, options) => store.leaseGrant(request, options),
     leaseRevoke: (id, options) => store.leaseRevoke(id, options),
     leaseKeepAlive: (id, options) => store.leaseKeepAlive(id, options),
@@ -191,13 +191,13 @@ export function meteredStore(store: Store, world: Pick<World, 'clock'>, metrics:
   };
 }
 
-const verbs: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', deletecollection: 'DELETE' };
+const verbLabels: Readonly<Record<string, string>> = { create: 'POST', update: 'PUT', deletecollection: 'DELETE' };
 const labeledPathPattern = /^\/(healthz|livez|readyz|version)\b/;
 
 function verbOf({ call, info, isLongRunning }: MeasuredRequest): string {
   if (isLongRunning && info.verb !== 'watch') return 'CONNECT';
   if (call.headers['content-type']?.startsWith('application/apply-patch') === true) return 'APPLY';
-  return verbs[info.verb] ?? info.verb.toUpperCase();
+  return verbLabels[info.verb] ?? info.verb.toUpperCase();
 }
 
 /** Each property is written out, because spreading objects took 2% of a request's time. */

@@ -36,10 +36,10 @@ const causeReason = 'DisruptionBudget';
  */
 export async function evictPod(request: ObjectCall): Promise<ApiReply> {
   const { apiObjects, namespace, name } = request;
-  const sent = parseOptionalBody(request.call);
+  const sentBody = parseOptionalBody(request.call);
   const { object: eviction } = decodeAs(
     evictionSchema,
-    sent,
+    sentBody,
     'Eviction in version "v1" cannot be handled as a Eviction',
   );
   const sentName = isObject(eviction.metadata) ? eviction.metadata.name : undefined;
@@ -81,11 +81,11 @@ export async function evictPod(request: ObjectCall): Promise<ApiReply> {
 }
 
 function checkOptions({ name, scope }: ObjectCall, options: JsonObject): void {
-  const unsafe = 'ignoreStoreReadErrorWithClusterBreakingPotential';
-  if (options[unsafe] === true)
+  const unsafeDeleteOption = 'ignoreStoreReadErrorWithClusterBreakingPotential';
+  if (options[unsafeDeleteOption] === true)
     throw statusErrors.invalid(evictionKind, name, [
       fieldErrors.invalid(
-        `deleteOptions.${unsafe}`,
+        `deleteOptions.${unsafeDeleteOption}`,
         true,
         'can not be set for pod eviction, try after removing the option',
       ),
@@ -123,7 +123,7 @@ async function markDisrupted(
     };
   };
   // No field manager owns the condition.
-  const { metadata } = await apiObjects.mutate(scope, ref, 'status', addCondition, { tracked: true });
+  const { metadata } = await apiObjects.mutate(scope, ref, 'status', addCondition, { keepsManagedFields: true });
   const { preconditions } = options;
   if (preconditions?.resourceVersion === undefined) return options;
   return { ...options, preconditions: { ...preconditions, resourceVersion: metadata.resourceVersion } };
@@ -192,7 +192,7 @@ function consumeDisruption(budget: PodDisruptionBudget, pod: string, nowMs: numb
   status.disruptionsAllowed = disruptionsAllowed - 1;
   status.disruptedPods = { ...disruptedPods, [pod]: timestamp(nowMs) };
   if (status.disruptionsAllowed > 0) return;
-  const usedUp = {
+  const exhaustedCondition = {
     type: 'DisruptionAllowed',
     status: 'False',
     reason: 'InsufficientPods',
@@ -200,7 +200,7 @@ function consumeDisruption(budget: PodDisruptionBudget, pod: string, nowMs: numb
     observedGeneration,
     lastTransitionTime: timestamp(nowMs),
   };
-  status.conditions = withCondition(status.conditions, usedUp, nowMs);
+  status.conditions = withCondition(status.conditions, exhaustedCondition, nowMs);
 }
 
 function staleBudgetError({ metadata }: PodDisruptionBudget): Error {
@@ -212,6 +212,6 @@ function staleBudgetError({ metadata }: PodDisruptionBudget): Error {
 
 function budgetError(message: string, retrySeconds: number): Error {
   const text = "Cannot evict pod as it would violate the pod's disruption budget.";
-  const wait = retrySeconds === 0 ? {} : { retryAfterSeconds: retrySeconds };
-  return apiError('TooManyRequests', text, { details: { causes: [{ reason: causeReason, message }], ...wait } });
+  const retryDetails = retrySeconds === 0 ? {} : { retryAfterSeconds: retrySeconds };
+  return apiError('TooManyRequests', text, { details: { causes: [{ reason: causeReason, message }], ...retryDetails } });
 }

@@ -77,11 +77,11 @@ function containerListErrors(oldSpec: PodSpec, requestedSpec: PodSpec): FieldErr
 
 function resizeContainers(oldContainers: readonly Container[], requestedContainers: readonly Container[]): Container[] {
   return oldContainers.map((container) => {
-    const same = requestedContainers.find(({ name }) => name === container.name);
-    if (same === undefined) return container;
-    const resources = { ...same.resources };
+    const requestedContainer = requestedContainers.find(({ name }) => name === container.name);
+    if (requestedContainer === undefined) return container;
+    const resources = { ...requestedContainer.resources };
     if (resources.limits !== undefined) resources.requests = { ...resources.limits, ...resources.requests };
-    const policy = same.resizePolicy === undefined ? {} : { resizePolicy: same.resizePolicy };
+    const policy = requestedContainer.resizePolicy === undefined ? {} : { resizePolicy: requestedContainer.resizePolicy };
     return { ...container, ...policy, resources };
   });
 }

@@ -53,7 +53,7 @@ export async function serveExecOrAttach(
     // Plain text, because kubectl puts "unable to upgrade connection" before the response body.
     return textReply(error.code === 'notFound' ? 404 : 500, error.message);
   }
-  return { ...upgraded, upgrade: { type: 'command', requestedStreams, stream, close } };
+  return { ...switchingProtocols, upgrade: { type: 'command', requestedStreams, stream, close } };
 }
 
 /** pods/NAME/portforward: opens a separate stream to the pod's kubelet for each connection. */
@@ -71,10 +71,10 @@ export async function servePortForward(
   const kubelet = await dialKubelet(request, pod, context, tls);
   const dial = (port: number) => kubelet.forwardPort(kubeletPodRef(pod), port);
   const close = () => kubelet.close();
-  return { ...upgraded, upgrade: { type: 'portForward', ports, dial, close } };
+  return { ...switchingProtocols, upgrade: { type: 'portForward', ports, dial, close } };
 }
 
-const upgraded = { code: 101, headers: {}, body: noBytes };
+const switchingProtocols = { code: 101, headers: {}, body: noBytes };
 
 function assertUpgradable({ call }: ObjectCall): void {
   if (call.upgrade === undefined || call.upgrade === 'other')

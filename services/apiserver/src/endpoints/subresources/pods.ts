@@ -37,8 +37,8 @@ export async function createBinding(request: ObjectCall): Promise<ApiReply> {
     parseBody(call).value,
     'Binding in version "v1" cannot be handled as a Binding',
   );
-  const sent = isObject(object.metadata) ? object.metadata : {};
-  const sentName = typeof sent.name === 'string' ? sent.name : '';
+  const sentMetadata = isObject(object.metadata) ? object.metadata : {};
+  const sentName = typeof sentMetadata.name === 'string' ? sentMetadata.name : '';
   const name = request.name === '' ? sentName : request.name;
   if (name === '' || (sentName !== '' && sentName !== name))
     throw statusErrors.badRequest('name in URL does not match name in Binding object');
@@ -99,7 +99,7 @@ async function bindPod(request: ObjectCall, object: JsonObject): Promise<void> {
     if (hasFeature(world, 'ClearingNominatedNodeNameAfterBinding')) delete pod.status.nominatedNodeName;
   };
   // A binding leaves managedFields as they are.
-  await apiObjects.mutate(bindingScope, ref, 'binding', assignNode, { tracked: true });
+  await apiObjects.mutate(bindingScope, ref, 'binding', assignNode, { keepsManagedFields: true });
 }
 
 function bindingConflict({ metadata, spec }: Pod): string | undefined {
@@ -192,8 +192,8 @@ export function resolveContainerName(pod: Pod, requestedName: string | undefined
   }
   const [firstName] = regularNames;
   if (firstName !== undefined && regularNames.length === 1) return firstName;
-  const choicesText = (sort: string, list: readonly string[]) =>
-    list.length === 0 ? '' : ` or one of the ${sort} containers: [${list.join(' ')}]`;
+  const choicesText = (containerType: string, list: readonly string[]) =>
+    list.length === 0 ? '' : ` or one of the ${containerType} containers: [${list.join(' ')}]`;
   throw statusErrors.badRequest(
     `a container name must be specified for pod ${name}, choose one of: [${regularNames.join(' ')}]` +
       choicesText('init', initNames) +

@@ -14,7 +14,7 @@ import { type WireContext, WireError } from '@kubelab/wire';
 import type { TlsMaterial } from '@kubelab/world';
 import { requireKubeletAddress, openKubelet, kubeletPodRef } from '../../kubelets/open.js';
 import type { ApiCall, ApiReply } from '../../request/contract.js';
-import { searchOf, splitProxyPath } from '../../request/request-info.js';
+import { queryStringOf, splitProxyPath } from '../../request/request-info.js';
 import { type ProxyTarget, proxyHttp } from '../../streaming/http-proxy.adapter.js';
 import { textReply } from '../negotiate.js';
 import type { ObjectCall } from '../objects.js';
@@ -45,7 +45,7 @@ export function parseProxyReference(text: string): ProxyReference {
 export async function serveProxy(request: ObjectCall, context: WireContext, tls: TlsMaterial): Promise<ApiReply> {
   const { call, kind, name } = request;
   const { prefix, rest } = splitProxyPath(call.path, kind);
-  const search = call.search ?? searchOf(call.query);
+  const search = call.search ?? queryStringOf(call.query);
   // Relative links of a page only work if its URL ends with a slash.
   if (rest === '' && (call.method === 'GET' || call.method === 'HEAD'))
     return textReply(301, '', { location: `${prefix}/${search}` });
@@ -71,7 +71,7 @@ async function connectToPod(
   const { apiObjects, namespace } = request;
   const pod = (await apiObjects.get({ kind: podKind, namespace, name })) as Pod;
   if (!pod.spec?.nodeName) throw statusErrors.badRequest('address not allowed');
-  if (/^\d+$/.test(port)) return throughKubelet(request, pod, Number(port), context, tls);
+  if (/^\d+$/.test(port)) return connectViaKubelet(request, pod, Number(port), context, tls);
   const ports = (pod.spec?.containers ?? []).flatMap((container) => container.ports ?? []);
   const declaredPort = ports.find((declared) => (port === '' ? true : declared.name === port))?.containerPort;
   // Kubernetes passes the name to its dialer, and reports the dial error with this status and prefix.
@@ -80,7 +80,7 @@ async function connectToPod(
       `error trying to reach service: pod "${name}" has no port named "${port}"`,
     );
   const portNumber = declaredPort ?? (scheme === 'https' ? 443 : 80);
-  return throughKubelet(request, pod, portNumber, context, tls);
+  return connectViaKubelet(request, pod, portNumber, context, tls);
 }
 
 /** The parts of a request that are needed to connect to a pod or Service. */
@@ -91,7 +91,7 @@ export type DialContext = Pick<ObjectCall, 'apiObjects' | 'namespace' | 'world'>
 /**
  * Connects through the pod's kubelet, which can reach the pod even if the apiserver is in another network.
  */
-export async function throughKubelet(
+export async function connectViaKubelet(
   request: DialContext,
   pod: Pod,
   port: number,
@@ -147,7 +147,7 @@ export async function connectToService(
   const podName = endpoint.targetRef?.kind === 'Pod' ? (endpoint.targetRef.name ?? '') : '';
   if (podName === '') return { host, port: number, done: () => {} };
   const endpointPod = (await apiObjects.get({ kind: podKind, namespace, name: podName })) as Pod;
-  return throughKubelet(request, endpointPod, number, context, tls);
+  return connectViaKubelet(request, endpointPod, number, context, tls);
 }
 
 /**

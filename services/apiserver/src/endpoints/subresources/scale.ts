@@ -20,7 +20,7 @@ import type { ScalePaths } from '../../crd/scale-paths.js';
 import { decodePatched, applyPlainPatch } from '../../objects/patches.js';
 import { checkNameMatchesUrl, checkPreconditions } from '../../objects/preconditions.js';
 import { scaleColumns } from '../../printers/scale-columns.js';
-import { tableOf } from '../../printers/table.js';
+import { tableWithColumns } from '../../printers/table.js';
 import type { ApiReply } from '../../request/contract.js';
 import { decodeBody, readPatch } from '../bodies.js';
 import { includeObjectOf, reply } from '../negotiate.js';
@@ -42,47 +42,47 @@ const builtInPaths: ScalePaths = {
 type CustomPaths = (kind: KindInfo) => ScalePaths | undefined;
 
 /** GET, PUT and PATCH of /scale. */
-export async function scale(request: ObjectCall, getCustomPaths: CustomPaths): Promise<ApiReply> {
+export async function serveScale(request: ObjectCall, getCustomPaths: CustomPaths): Promise<ApiReply> {
   const paths = getCustomPaths(request.kind) ?? builtInPaths;
   const { call, apiObjects, form, world } = request;
   const isRead = call.method === 'GET' || call.method === 'HEAD';
   const object = await (isRead ? apiObjects.get(request) : writeScale(request, paths, getCustomPaths));
   if (typeof getAt(object, paths.spec) !== 'number')
     throw statusErrors.internal(`the spec replicas field ".${paths.spec.join('.')}" does not exist`);
-  const view = scaleOf(object, paths);
-  if (form.form !== 'table') return reply(call, 200, view, form);
-  const metadata = { resourceVersion: view.metadata.resourceVersion ?? '' };
+  const scaleObject = scaleOf(object, paths);
+  if (form.form !== 'table') return reply(call, 200, scaleObject, form);
+  const metadata = { resourceVersion: scaleObject.metadata.resourceVersion ?? '' };
   const options = {
     nowMs: world.clock.nowMs(),
     includeObject: includeObjectOf(call),
     metadata,
     version: form.version,
   };
-  return reply(call, 200, tableOf(scaleColumns, [view], options), form);
+  return reply(call, 200, tableWithColumns(scaleColumns, [scaleObject], options), form);
 }
 
 function writeScale(request: ObjectCall, paths: ScalePaths, getCustomPaths: CustomPaths): Promise<KubeObject> {
   const { apiObjects, scope, kind } = request;
-  const replicasPathFor = (apiVersion = '') => (getCustomPaths(kind.custom?.version?.(apiVersion) ?? kind) ?? paths).spec;
+  const replicasPathFor = (apiVersion = '') => (getCustomPaths(kind.custom?.findVersion?.(apiVersion) ?? kind) ?? paths).spec;
   const applyScale = async (object: KubeObject) => {
     const old = scaleOf(object, paths);
     old.metadata.managedFields = managedFieldsOfScale(object, replicasPathFor);
     if (getAt(object, paths.spec) === undefined) old.spec = { replicas: missingReplicasMarker };
-    const sent = requestedScale(request, old);
-    if (old.spec?.replicas === missingReplicasMarker && getAt(sent, builtInPaths.spec) === missingReplicasMarker)
+    const newScale = requestedScale(request, old);
+    if (old.spec?.replicas === missingReplicasMarker && getAt(newScale, builtInPaths.spec) === missingReplicasMarker)
       throw statusErrors.badRequest(`the spec replicas field ".${paths.spec.join('.')}" cannot be empty`);
-    checkNameMatchesUrl(request, sent);
-    checkPreconditions(request, object, sent.metadata);
-    const managedFields = managedFieldsFromScale(object, replicasPathFor, sent);
+    checkNameMatchesUrl(request, newScale);
+    checkPreconditions(request, object, newScale.metadata);
+    const managedFields = managedFieldsFromScale(object, replicasPathFor, newScale);
     // Webhooks see a Scale as a client does: without managedFields.
-    for (const { metadata } of [sent, old]) delete metadata.managedFields;
-    const { body } = await apiObjects.admitRequestBody(scope, request, { bodyKind: scaleKind, body: sent, old });
+    for (const { metadata } of [newScale, old]) delete metadata.managedFields;
+    const { body } = await apiObjects.admitRequestBody(scope, request, { bodyKind: scaleKind, body: newScale, old });
     const replicas = Number(getAt(body, builtInPaths.spec) ?? 0);
     if (replicas < 0 && paths === builtInPaths) throw negativeReplicasError(request, replicas);
     setAt(object, paths.spec, replicas);
     object.metadata.managedFields = managedFields.length === 0 ? undefined : managedFields;
   };
-  return apiObjects.mutate({ ...scope, skipsWebhooks: true }, request, 'scale', applyScale, { tracked: true });
+  return apiObjects.mutate({ ...scope, skipsWebhooks: true }, request, 'scale', applyScale, { keepsManagedFields: true });
 }
 
 /** Returns the requested Scale, with its managedFields. */
@@ -94,13 +94,13 @@ function requestedScale({ call, scope, world, kind }: ObjectCall, old: Scale): K
     subresource: 'scale',
     nowMs: world.clock.nowMs(),
   };
-  const tracked = (newScale: KubeObject) => {
+  const trackFields = (newScale: KubeObject) => {
     // Go omits a zero, so no field manager owns the replicas after a scale to 0.
     if ((getAt(newScale, builtInPaths.spec) ?? 0) === 0) newScale.spec = {};
     trackUpdate(context, old, newScale);
     return newScale;
   };
-  if (call.method === 'PUT') return tracked(decodeBody(request));
+  if (call.method === 'PUT') return trackFields(decodeBody(request));
   const patch = readPatch(request, kind);
   if (patch.type === 'apply') {
     patch.intent.metadata.name ||= old.metadata.name;
@@ -108,8 +108,8 @@ function requestedScale({ call, scope, world, kind }: ObjectCall, old: Scale): K
   }
   const patchedJson = applyPlainPatch(scaleKind, old, patch);
   const { object, unknownFields } = decodePatched(scaleKind, patchedJson, patch);
-  patch.unknownFields(unknownFields, patchedJson);
-  return tracked(object);
+  patch.onUnknownFields(unknownFields, patchedJson);
+  return trackFields(object);
 }
 
 function negativeReplicasError({ name }: ObjectCall, replicas: number): Error {
@@ -140,8 +140,8 @@ function scaleOf(object: KubeObject, paths: ScalePaths): Scale {
 
 /** The selector of a ReplicationController is a map of labels. */
 function selectorText({ kind }: KubeObject, selector: unknown): string {
-  const whole = kind === 'ReplicationController' ? { matchLabels: selector } : selector;
-  return isObject(whole) ? labelSelectorText(whole) : '';
+  const labelSelector = kind === 'ReplicationController' ? { matchLabels: selector } : selector;
+  return isObject(labelSelector) ? labelSelectorText(labelSelector) : '';
 }
 
 function getAt(object: unknown, path: readonly string[]): unknown {

@@ -23,8 +23,8 @@ import type { ObjectCall } from '../objects.js';
 
 const group = 'authentication.k8s.io';
 const defaultLifetimeSeconds = 3_600;
-const secondsMin = 600;
-const secondsMax = 2 ** 32;
+const lifetimeSecondsMin = 600;
+const lifetimeSecondsMax = 2 ** 32;
 /**
  * The token lifetime in the volumes that admission adds. Old clients read such a token only once, so it stays
  * valid for a year. Its claim `warnafter` names the time by which it should have been renewed (KEP-1205,
@@ -33,7 +33,7 @@ const secondsMax = 2 ** 32;
 const projectedTokenSeconds = 3_607;
 const extendedSeconds = 365 * 86_400;
 
-interface Spec {
+interface TokenRequestSpec {
   readonly audiences: readonly string[];
   /** The audiences in the request. If there are none, the token is for the apiserver. */
   readonly requestedAudiences: readonly string[];
@@ -81,17 +81,17 @@ export async function createToken(
     warnAfter: isExtended ? nowSeconds + spec.lifetimeSeconds : undefined,
     id: world.random.uuid(),
   };
-  const sent: KubeObject = {
+  const tokenRequest: KubeObject = {
     ...body,
     spec: { ...(isObject(body.spec) ? body.spec : {}), expirationSeconds: spec.lifetimeSeconds },
   };
   const writeContext = { manager: scope.fieldManager, subresource: 'token', nowMs: nowSeconds * 1000 };
-  trackUpdate({ kind: tokenRequestKind, ...writeContext }, undefined, sent);
+  trackUpdate({ kind: tokenRequestKind, ...writeContext }, undefined, tokenRequest);
   const response = {
     kind: 'TokenRequest',
     apiVersion: `${group}/v1`,
     metadata: {
-      ...sent.metadata,
+      ...tokenRequest.metadata,
       uid: account.metadata.uid,
       creationTimestamp: timestamp(nowSeconds * 1000),
     },
@@ -139,14 +139,14 @@ function checkMetadata(
   if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, account.name, errors);
 }
 
-function readSpec(value: unknown, defaultAudiences: readonly string[]): Spec {
+function readSpec(value: unknown, defaultAudiences: readonly string[]): TokenRequestSpec {
   const spec = isObject(value) ? value : {};
   const lifetimeSeconds = typeof spec.expirationSeconds === 'number' ? spec.expirationSeconds : defaultLifetimeSeconds;
   const errors: FieldError[] = [];
   const field = 'spec.expirationSeconds';
-  if (lifetimeSeconds < secondsMin)
+  if (lifetimeSeconds < lifetimeSecondsMin)
     errors.push(fieldErrors.invalid(field, lifetimeSeconds, 'may not specify a duration less than 10 minutes'));
-  if (lifetimeSeconds > secondsMax)
+  if (lifetimeSeconds > lifetimeSecondsMax)
     errors.push(fieldErrors.invalid(field, lifetimeSeconds, 'may not specify a duration larger than 2^32 seconds'));
   if (errors.length > 0) throw statusErrors.invalid({ group, kind: 'TokenRequest' }, '', errors);
   const audiences = Array.isArray(spec.audiences) ? spec.audiences.map(String) : [];
@@ -167,7 +167,7 @@ type BoundClaims = Pick<TokenClaims, 'pod' | 'secret' | 'node'>;
 
 async function resolveBoundObjects(
   { apiObjects, namespace, name }: ObjectCall,
-  bound: Spec['boundRef'],
+  bound: TokenRequestSpec['boundRef'],
 ): Promise<BoundClaims> {
   if (bound === undefined) return {};
   const getBoundObject = async (kind: typeof podKind, objectNamespace: string) => {
@@ -208,7 +208,7 @@ function toBoundObject({ metadata }: KubeObject): BoundObject {
   return { name: metadata.name, uid: metadata.uid ?? '' };
 }
 
-function uidConflict({ kind, name, uid }: NonNullable<Spec['boundRef']>) {
+function uidConflict({ kind, name, uid }: NonNullable<TokenRequestSpec['boundRef']>) {
   const mismatch = `the UID in the bound object reference (${uid}) does not match the UID in record`;
   return statusErrors.conflict(
     { group: '', resource: kind },

@@ -66,7 +66,7 @@ function certificateErrors({ status }: PartialCsr, old: PartialCsr): FieldError[
 function keepApprovalConditions({ status }: PartialCsr, old: PartialCsr): void {
   if (status?.conditions === undefined) return;
   const decisions = old.status?.conditions?.filter(({ type }) => type === 'Approved' || type === 'Denied');
-  status.conditions = status.conditions.map((sent) => ({
-    ...(decisions?.find(({ type }) => type === sent.type) ?? sent),
+  status.conditions = status.conditions.map((sentCondition) => ({
+    ...(decisions?.find(({ type }) => type === sentCondition.type) ?? sentCondition),
   }));
 }

@@ -8,7 +8,7 @@ function templateGenerationOf({ metadata }: KubeObject): number {
   return Number.isSafeInteger(generation) ? generation : 0;
 }
 
-function setGeneration({ metadata }: KubeObject, generation: number): void {
+function setTemplateGeneration({ metadata }: KubeObject, generation: number): void {
   metadata.annotations = { ...metadata.annotations, [templateGenerationAnnotation]: String(generation) };
 }
 
@@ -17,9 +17,9 @@ function setGeneration({ metadata }: KubeObject, generation: number): void {
  * stored without the annotation gets it at the next template change.
  */
 export const daemonSetStrategy: Strategy = {
-  defaultCreate: (object) => setGeneration(object, Math.max(1, templateGenerationOf(object))),
+  defaultCreate: (object) => setTemplateGeneration(object, Math.max(1, templateGenerationOf(object))),
   prepareUpdate: (object, old) => {
     const generation = templateGenerationOf(old) + (deepEqual(templateOf(object), templateOf(old)) ? 0 : 1);
-    if (generation !== templateGenerationOf(object)) setGeneration(object, generation);
+    if (generation !== templateGenerationOf(object)) setTemplateGeneration(object, generation);
   },
 };

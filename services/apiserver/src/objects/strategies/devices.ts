@@ -89,11 +89,11 @@ async function requestErrors(
 /** Admin access includes devices that other claims are using, so the namespace must allow it (KEP-5018). */
 async function adminAccessErrors(
   { metadata }: KubeObject,
-  uses: readonly { readonly adminAccess?: boolean }[],
+  requestsOrResults: readonly { readonly adminAccess?: boolean }[],
   field: string,
   findNamespace: FindNamespace,
 ): Promise<FieldError[]> {
-  const adminIndex = uses.findIndex(({ adminAccess }) => adminAccess);
+  const adminIndex = requestsOrResults.findIndex(({ adminAccess }) => adminAccess);
   if (adminIndex < 0) return [];
   const namespace = await findNamespace(metadata.namespace ?? '');
   return namespace?.metadata.labels?.[adminLabel] === 'true'

@@ -16,10 +16,10 @@ export async function requestErrors(
   old: PodCertificateRequest | undefined,
   nowMs: number,
 ): Promise<FieldError[]> {
-  const { stubPKCS10Request: stub } = request.spec;
-  const readPublicKey = async () => createPublicKey(await csrPublicKey(stub));
+  const { stubPKCS10Request: stubCsr } = request.spec;
+  const readPublicKey = async () => createPublicKey(await csrPublicKey(stubCsr));
   if (old === undefined) {
-    const problem = (await csrProblem(stub)) ?? keyTypeError(await readPublicKey());
+    const problem = (await csrProblem(stubCsr)) ?? keyTypeError(await readPublicKey());
     return problem === undefined ? [] : [fieldErrors.invalid('spec.stubPKCS10Request', omittedValue, problem)];
   }
   if (old.status?.conditions !== undefined || request.status?.conditions?.[0]?.type !== 'Issued') return [];
@@ -47,9 +47,9 @@ function timeErrors(
   leaf: X509Certificate,
   nowMs: number,
 ): FieldError[] {
-  const [validFromMs, toMs] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
+  const [validFromMs, validUntilMs] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
   const { notBefore = '', notAfter = '', beginRefreshAt = '' } = status;
-  const { maxExpirationSeconds: secondsMax = 0 } = spec;
+  const { maxExpirationSeconds: lifetimeSecondsMax = 0 } = spec;
   const rules = [
     [
       'notBefore',
@@ -63,14 +63,14 @@ function timeErrors(
     ],
     [
       'notAfter',
-      Date.parse(notAfter) === toMs,
+      Date.parse(notAfter) === validUntilMs,
       'must be set to the NotAfter time encoded in the leaf certificate',
     ],
-    ['notAfter', toMs - validFromMs >= 60 * minuteMs, 'leaf certificate lifetime must be >= 1 hour'],
+    ['notAfter', validUntilMs - validFromMs >= 60 * minuteMs, 'leaf certificate lifetime must be >= 1 hour'],
     [
       'notAfter',
-      toMs - validFromMs <= secondsMax * 1000,
-      `leaf certificate lifetime must be <= spec.maxExpirationSeconds (${secondsMax})`,
+      validUntilMs - validFromMs <= lifetimeSecondsMax * 1000,
+      `leaf certificate lifetime must be <= spec.maxExpirationSeconds (${lifetimeSecondsMax})`,
     ],
     [
       'beginRefreshAt',
@@ -79,7 +79,7 @@ function timeErrors(
     ],
     [
       'beginRefreshAt',
-      Date.parse(beginRefreshAt) <= toMs - 10 * minuteMs,
+      Date.parse(beginRefreshAt) <= validUntilMs - 10 * minuteMs,
       'must be at least 10 minutes before status.notAfter',
     ],
   ] as const;

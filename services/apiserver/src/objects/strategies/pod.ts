@@ -52,10 +52,10 @@ export const podStrategy: Strategy = {
   },
   decideDelete: (object, requestedSeconds) => {
     const { spec, status } = object as Pod;
-    const unscheduled = (spec?.nodeName ?? '') === '';
+    const isUnscheduled = (spec?.nodeName ?? '') === '';
     const isFinished = status?.phase === 'Succeeded' || status?.phase === 'Failed';
     const gracePeriod = requestedSeconds ?? spec?.terminationGracePeriodSeconds ?? 30;
     // An unscheduled or finished pod has no running containers, so it needs no grace period.
-    return { graceSeconds: unscheduled || isFinished ? 0 : Math.max(0, gracePeriod), isRemovalBlocked: false };
+    return { graceSeconds: isUnscheduled || isFinished ? 0 : Math.max(0, gracePeriod), isRemovalBlocked: false };
   },
 };

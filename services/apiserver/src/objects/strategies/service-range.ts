@@ -13,7 +13,7 @@ import {
 /** Dynamic allocation uses at most this many addresses from the start of a range (like in Kubernetes). */
 const dynamicAddressesMax = 65_536;
 /** The lowest addresses are reserved for Services that request a specific one (KEP-3070). */
-const staticBand = 16;
+const staticBandSize = 16;
 
 /** A CIDR from which Services get their ClusterIPs. A cluster has one range for each IP family. */
 export class ServiceRange {
@@ -39,7 +39,7 @@ export class ServiceRange {
   }
 
   /** Whether a Service may have the address. */
-  serves(address: string): boolean {
+  isAssignable(address: string): boolean {
     const ip = parseIp(address);
     if (ip === undefined || !containsIp(this.#cidr, ip)) return false;
     const isNetworkAddress = ip.bits === networkOf(this.#cidr).bits;
@@ -48,7 +48,7 @@ export class ServiceRange {
 
   /** The positions from which Services get an address automatically. */
   get dynamicBand(): { readonly first: number; readonly count: number } {
-    const first = this.#size > staticBand ? staticBand : 1;
+    const first = this.#size > staticBandSize ? staticBandSize : 1;
     return { first, count: this.#size - first };
   }
 }

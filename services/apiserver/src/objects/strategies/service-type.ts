@@ -42,22 +42,22 @@ function keepAllocations(spec: ServiceSpec, oldSpec: ServiceSpec): void {
   if (needsHealthCheckPort(spec) && (spec.healthCheckNodePort ?? 0) === 0 && oldSpec.healthCheckNodePort)
     spec.healthCheckNodePort = oldSpec.healthCheckNodePort;
   if (!needsNodePorts(spec)) return;
-  const taken = new Set(spec.ports?.map(({ nodePort }) => nodePort));
+  const requestedNodePorts = new Set(spec.ports?.map(({ nodePort }) => nodePort));
   const oldNodePortByName = new Map(oldSpec.ports?.map(({ name, nodePort }) => [name, nodePort]));
   for (const port of spec.ports ?? []) {
     const nodePort = oldNodePortByName.get(port.name);
-    if (!port.nodePort && nodePort && !taken.has(nodePort)) port.nodePort = nodePort;
+    if (!port.nodePort && nodePort && !requestedNodePorts.has(nodePort)) port.nodePort = nodePort;
   }
 }
 
-interface TypeField {
+interface TypeSpecificFields {
   readonly fieldNames: readonly (keyof ServiceSpec)[];
   /** Whether a Service of this type has the fields. */
   readonly appliesTo: (spec: ServiceSpec) => boolean;
 }
 
 const isLoadBalancer = ({ type }: ServiceSpec) => type === 'LoadBalancer';
-const typeFields: readonly TypeField[] = [
+const typeSpecificFields: readonly TypeSpecificFields[] = [
   {
     fieldNames: ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'internalTrafficPolicy'],
     appliesTo: ({ type }) => type !== 'ExternalName',
@@ -81,7 +81,7 @@ const typeFields: readonly TypeField[] = [
  * type lacks are removed, unless the update changed them too.
  */
 function dropInapplicableFields(spec: ServiceSpec, oldSpec: ServiceSpec): void {
-  const inapplicable = typeFields.filter(({ appliesTo }) => appliesTo(oldSpec) && !appliesTo(spec));
+  const inapplicable = typeSpecificFields.filter(({ appliesTo }) => appliesTo(oldSpec) && !appliesTo(spec));
   for (const name of inapplicable.flatMap(({ fieldNames }) => fieldNames))
     if (deepEqual(spec[name], oldSpec[name])) delete spec[name];
   const hasNodePorts = ({ type }: ServiceSpec) => type === 'NodePort' || type === 'LoadBalancer';

@@ -104,11 +104,11 @@ export class ServiceAllocator {
   ): Promise<Companions> {
     const oldKeys = allocationKeys(oldService as Service | undefined);
     // As in Kubernetes, a dry run accepts a taken address, and a NodePort outside of the range.
-    const unchecked = scope?.dryRun
+    const uncheckedKeys = scope?.dryRun
       ? [...allocationKeys(newService)].filter((key) => key.startsWith(ipPrefix) || this.#isOutOfRange(key))
       : [];
     if (scope?.dryRun && newService !== undefined) await this.#checkDryRun(newService, oldKeys);
-    if (newService !== undefined) await this.#allocate(newService as Service, new Set([...oldKeys, ...unchecked]));
+    if (newService !== undefined) await this.#allocate(newService as Service, new Set([...oldKeys, ...uncheckedKeys]));
     const newKeys = allocationKeys(newService as Service | undefined);
     const owner = bytesOf(`${newService?.metadata.namespace ?? ''}/${newService?.metadata.name ?? ''}`);
     const addedKeys = [...newKeys].filter((key) => !oldKeys.has(key)).map(bytesOf);
@@ -125,7 +125,7 @@ export class ServiceAllocator {
   /** In a dry run, Kubernetes returns a different message for an address outside the ranges. */
   async #checkDryRun({ metadata, spec }: Service, heldKeys: ReadonlySet<string>): Promise<void> {
     for (const address of spec?.clusterIPs ?? []) {
-      if (address === 'None' || heldKeys.has(addressKey(address)) || (await this.#serves(address))) continue;
+      if (address === 'None' || heldKeys.has(addressKey(address)) || (await this.#isInAnyRange(address))) continue;
       const range = this.#ranges.find(({ family }) => family === ipFamilyOf(address)) ?? this.#ranges[0];
       const why = `the provided IP (${address}) is not in the valid range. The range of valid IPs is ${range?.cidrText}`;
       throw statusErrors.invalid(serviceKind, metadata.name, [
@@ -225,15 +225,15 @@ export class ServiceAllocator {
     const allocationErrors = (why: string) => [
       fieldErrors.invalid('spec.clusterIPs', addresses, `failed to allocate IP ${address}: ${why}`),
     ];
-    if (!(await this.#serves(address)))
+    if (!(await this.#isInAnyRange(address)))
       return allocationErrors('the provided network does not match the current range');
     const isTaken =
       (await this.#isTaken(key)) || (await this.#isTaken(`${ipAddressObjectPrefix}${canonicalAddress(address)}`));
     return isTaken ? allocationErrors('provided IP is already allocated') : [];
   }
 
-  async #serves(address: string): Promise<boolean> {
-    const serves = (range: ServiceRange) => range.serves(address);
+  async #isInAnyRange(address: string): Promise<boolean> {
+    const serves = (range: ServiceRange) => range.isAssignable(address);
     return this.#ranges.some(serves) || (await this.#readExtraRanges()).some(serves);
   }
 
@@ -289,15 +289,15 @@ export class ServiceAllocator {
 
   /** Added ranges are used once the cluster's own range is full. */
   async #findFreeAddress(serviceRange: ServiceRange): Promise<string> {
-    const taken = await this.#readAllocations(ipPrefix);
+    const takenAddresses = await this.#readAllocations(ipPrefix);
     const findFreeIn = async (range: ServiceRange): Promise<string | undefined> => {
       const { first, count } = range.dynamicBand;
       for (;;) {
-        const freeIndex = count > 0 ? this.#findFreeIndex(count, (index) => !taken.has(range.addressAt(first + index))) : undefined;
+        const freeIndex = count > 0 ? this.#findFreeIndex(count, (index) => !takenAddresses.has(range.addressAt(first + index))) : undefined;
         if (freeIndex === undefined) return undefined;
         const address = range.addressAt(first + freeIndex);
-        if (range.serves(address) && !(await this.#isTaken(`${ipAddressObjectPrefix}${address}`))) return address;
-        taken.add(address);
+        if (range.isAssignable(address) && !(await this.#isTaken(`${ipAddressObjectPrefix}${address}`))) return address;
+        takenAddresses.add(address);
       }
     };
     let address = await findFreeIn(serviceRange);
@@ -310,9 +310,9 @@ export class ServiceAllocator {
   /** Returns the first free preferred port if `usePreferred` is set, and otherwise a random free port. */
   async #findFreePort(chosenPorts: ReadonlySet<number>, usePreferred: boolean): Promise<number> {
     const { preferred, reserved } = this.#nodePortPolicy;
-    const taken = await this.#readAllocations(portPrefix);
+    const takenPorts = await this.#readAllocations(portPrefix);
     const isFree = (port: number) =>
-      !taken.has(String(port)) && !chosenPorts.has(port) && !reserved.includes(port);
+      !takenPorts.has(String(port)) && !chosenPorts.has(port) && !reserved.includes(port);
     const first = usePreferred ? preferred.find(isFree) : undefined;
     if (first !== undefined) return first;
     const { first: nodePortMin, last: nodePortMax } = this.#nodePortPolicy.range ?? nodePortRangeDefault;

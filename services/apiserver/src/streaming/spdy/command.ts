@@ -37,12 +37,12 @@ export async function relayCommandOverSpdy(
       if (channel === undefined) return;
       streamsByChannel.set(channel, stream);
       channelByStreamId.set(stream.id, channel);
-      if (expectedChannels.every((streamType) => streamType !== undefined && streamsByChannel.has(streamType))) resolveAllOpen();
+      if (expectedChannels.every((expectedChannel) => expectedChannel !== undefined && streamsByChannel.has(expectedChannel))) resolveAllOpen();
     },
     onData: async ({ id }, payload) => {
       const channel = channelByStreamId.get(id);
       if (channel !== undefined) kubelet.send({ head: { channel }, payload });
-      if (kubelet.queuedBytes > queuedBytesMax) await kubelet.writable();
+      if (kubelet.queuedBytes > queuedBytesMax) await kubelet.waitUntilWritable();
     },
     onEnd: ({ id }) => {
       const channel = channelByStreamId.get(id);
@@ -50,15 +50,15 @@ export async function relayCommandOverSpdy(
     },
     onReset: () => {},
   });
-  const timer = world.timers.setTimeout(() => transport.close(), openTimeoutMs);
+  const openTimer = world.timers.setTimeout(() => transport.close(), openTimeoutMs);
   const connectionDone = connection.run().finally(() => upgrade.close());
   try {
     await Promise.race([allOpen, connectionDone]);
-    timer.cancel();
+    openTimer.cancel();
     await relayOutput(kubelet, streamsByChannel);
     for (const stream of streamsByChannel.values()) await stream.end();
   } finally {
-    timer.cancel();
+    openTimer.cancel();
     transport.close();
   }
   await connectionDone;

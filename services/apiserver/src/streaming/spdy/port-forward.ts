@@ -44,7 +44,7 @@ export async function portForwardOverSpdy(
       const { kubeletStream, dataStream } = getOrCreatePair(stream);
       if (kubeletStream === undefined || dataStream !== stream) return;
       kubeletStream.send({ head: null, payload });
-      if (kubeletStream.queuedBytes > queuedBytesMax) await kubeletStream.writable();
+      if (kubeletStream.queuedBytes > queuedBytesMax) await kubeletStream.waitUntilWritable();
     },
     onEnd: (stream) => {
       const pair = pairs.get(stream.headers.get('requestid') ?? '');

@@ -30,10 +30,10 @@ export async function connectDisks(
   // Disks are world-writable, so that a pod can run with any UID. The parent directory is therefore private.
   await world.disk.makeDirectory(directory, { private: true });
   await world.disk.makeDirectory(`${directory}/.state`);
-  const socket = `${directory}/.state/${instance}.sock`;
+  const socketPath = `${directory}/.state/${instance}.sock`;
   const plugin = createDiskController(new DiskFolder(world, directory), hasNode);
-  const server = await serveGrpc(socket, createDispatcher(controllerCalls, plugin));
-  const channel = new GrpcChannel(socket);
+  const server = await serveGrpc(socketPath, createDispatcher(controllerCalls, plugin));
+  const channel = new GrpcChannel(socketPath);
   void waitForAbort(signal).then(() => {
     channel.close();
     return server.close();

@@ -39,7 +39,7 @@ export function createDiskController(disks: DiskStore, hasNode: (name: string) =
       await requireDisk(disks, volumeId);
       if (!isDiskName(nodeId) || !hasNode(nodeId))
         throw new GrpcError(notFound, `there is no node ${nodeId}`);
-      const rejectionReason = unsupportedReason(volumeCapability === undefined ? [] : [volumeCapability]);
+      const rejectionReason = explainUnsupported(volumeCapability === undefined ? [] : [volumeCapability]);
       if (rejectionReason !== undefined) throw new GrpcError(invalidArgument, rejectionReason);
       if (await disks.attach(volumeId, nodeId)) return {};
       throw new GrpcError(
@@ -58,7 +58,7 @@ export function createDiskController(disks: DiskStore, hasNode: (name: string) =
     validateVolumeCapabilities: async ({ volumeId, volumeCapabilities }) => {
       requireFields({ volumeId, volumeCapabilities });
       await requireDisk(disks, volumeId);
-      const message = unsupportedReason(volumeCapabilities);
+      const message = explainUnsupported(volumeCapabilities);
       return message === undefined ? { confirmed: { volumeCapabilities } } : { message };
     },
     listVolumes: (request) => listVolumes(disks, request),
@@ -66,7 +66,7 @@ export function createDiskController(disks: DiskStore, hasNode: (name: string) =
       requireFields({ volumeId, capacityRange });
       const record = await requireDisk(disks, volumeId);
       const capacityBytes = Math.max(record.capacityBytes, chooseSize(capacityRange));
-      await disks.save(volumeId, { ...record, capacityBytes });
+      await disks.saveRecord(volumeId, { ...record, capacityBytes });
       return { capacityBytes };
     },
   };
@@ -80,7 +80,7 @@ async function createVolume(disks: DiskStore, request: RequestOf<'createVolume'>
   const [firstParameter] = Object.keys({ ...request.parameters, ...request.mutableParameters });
   const rejectionReason =
     firstParameter === undefined
-      ? unsupportedReason(volumeCapabilities)
+      ? explainUnsupported(volumeCapabilities)
       : `parameter "${firstParameter}" is not supported`;
   if (rejectionReason !== undefined) throw new GrpcError(invalidArgument, rejectionReason);
   if (contentSource?.snapshot !== undefined)
@@ -145,7 +145,7 @@ function chooseSize(range: CapacityRange | undefined): number {
   return requiredBytes || limitBytes || defaultSizeBytes;
 }
 
-function unsupportedReason(capabilities: readonly VolumeCapability[]): string | undefined {
+function explainUnsupported(capabilities: readonly VolumeCapability[]): string | undefined {
   for (const { mount, accessMode } of capabilities) {
     if (mount === undefined) return 'volumeMode Block is not supported: a disk is a folder';
     if (mount.mountFlags.length > 0) return 'mountOptions are not supported: a disk is a folder';

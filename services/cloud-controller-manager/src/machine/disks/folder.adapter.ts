@@ -45,7 +45,7 @@ export class DiskFolder {
     return JSON.parse(new TextDecoder().decode(await disk.readFile(recordFile)));
   }
 
-  async save(id: string, diskRecord: DiskRecord): Promise<void> {
+  async saveRecord(id: string, diskRecord: DiskRecord): Promise<void> {
     const { state, recordFile } = diskPaths(this.#root, id);
     await this.#world.disk.makeDirectory(state);
     await this.#world.disk.writeFileAtomic(recordFile, JSON.stringify(diskRecord));
@@ -54,7 +54,7 @@ export class DiskFolder {
   /** Creates the disk atomically. A new empty disk is world-writable, so that a pod can run with any UID. */
   async create(id: string, record: DiskRecord): Promise<void> {
     const { data, state } = diskPaths(this.#root, id);
-    await this.save(id, record);
+    await this.saveRecord(id, record);
     const temporaryDirectory = await mkdtemp(`${state}/draft-`);
     try {
       if (record.source === undefined) await chmod(temporaryDirectory, 0o777);
@@ -67,10 +67,10 @@ export class DiskFolder {
   }
 
   /** Uses `cp`, because it keeps owners, modes and links, which databases need. */
-  async #copyData(source: string, to: string): Promise<void> {
+  async #copyData(source: string, destination: string): Promise<void> {
     const { exitCode, stderr } = await this.#world.processes.run({
       command: 'cp',
-      args: ['-a', `${diskPaths(this.#root, source).data}/.`, to],
+      args: ['-a', `${diskPaths(this.#root, source).data}/.`, destination],
       env: { PATH: '/usr/local/bin:/usr/bin:/bin', LC_ALL: 'C' },
       workingDirectory: '/',
       timeoutMs: copyTimeoutMs,

@@ -55,8 +55,8 @@ export const bootstrapSigner: Controller = {
   start: (context, queue) => {
     const secrets = context.informer<Secret>(secretKind);
     const configMaps = context.informer<ConfigMap>(configMapKind);
-    const tokenChanged = (secret: Secret) => isBootstrapToken(secret) && queue.add(clusterInfoKey);
-    secrets.addHandlers({ changed: tokenChanged, deleted: tokenChanged });
+    const onTokenChanged = (secret: Secret) => isBootstrapToken(secret) && queue.add(clusterInfoKey);
+    secrets.addHandlers({ changed: onTokenChanged, deleted: onTokenChanged });
     configMaps.addHandlers({ changed: (configMap) => keyOf(configMap) === clusterInfoKey && queue.add(clusterInfoKey) });
     return async (key, callContext) => {
       const configMap = configMaps.get(key);
@@ -70,7 +70,7 @@ export const bootstrapSigner: Controller = {
           .filter((secret) => isBootstrapToken(secret) && canSign(secret, nowMs))
           .map((secret) => [
             `${signaturePrefix}${decodeField(secret, 'token-id')}`,
-            signature(kubeconfig, secret),
+            signDetachedJws(kubeconfig, secret),
           ]),
       ]);
       if (deepEqual(data, configMap.data)) return undefined;
@@ -95,7 +95,7 @@ function canSign(token: Secret, nowMs: number): boolean {
 /**
  * Returns a JWS without its content (RFC 7515, appendix F). kubeadm verifies the signature by recomputing it.
  */
-function signature(content: string, token: Secret): string {
+function signDetachedJws(content: string, token: Secret): string {
   const toBase64Url = (text: string) => Buffer.from(text).toString('base64url');
   const header = toBase64Url(JSON.stringify({ alg: 'HS256', kid: decodeField(token, 'token-id') }));
   const hmac = createHmac('sha256', decodeField(token, 'token-secret')).update(`${header}.${toBase64Url(content)}`);

@@ -260,9 +260,9 @@ export function csrExpiryMsOf({ metadata, status }: Csr): number {
   const createdAtMs = Date.parse(metadata.creationTimestamp ?? '');
   const decisions = (status?.conditions ?? []).filter(({ type }) => /^(Approved|Denied|Failed)$/.test(type));
   const expiryTimesMs = decisions.map(({ type, lastUpdateTime }) => {
-    const sinceMs = Date.parse(lastUpdateTime ?? metadata.creationTimestamp ?? '');
+    const decidedAtMs = Date.parse(lastUpdateTime ?? metadata.creationTimestamp ?? '');
     return (
-      sinceMs +
+      decidedAtMs +
       (type === 'Denied' ? retentionMs.denied : type === 'Failed' ? retentionMs.failed : retentionMs.approved)
     );
   });

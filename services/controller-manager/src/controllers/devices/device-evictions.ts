@@ -43,9 +43,9 @@ export async function evictFromDevices(
     ? context.informer<DeviceTaintRule>(taintRuleKind).list()
     : [];
   const driverTaints = collectDriverTaints(context.informer<ResourceSlice>(resourceSliceKind).list());
-  const uses = listDeviceUses(context);
+  const allocatedDevices = listDeviceUses(context);
   const evictionTimesMs = new Map<Pod, number>();
-  for (const { pod, device } of uses) {
+  for (const { pod, device } of allocatedDevices) {
     const ruleTaints = rules.filter((rule) => taintsDevice(rule, device)).map(({ spec }) => spec.taint);
     for (const taint of [
       ...ruleTaints,
@@ -64,7 +64,7 @@ export async function evictFromDevices(
         message: 'Marking for deletion',
       });
   }
-  for (const rule of rules) await reportProgress(context, rule, uses, callContext);
+  for (const rule of rules) await reportProgress(context, rule, allocatedDevices, callContext);
   return requeueAfterMs === never ? undefined : { requeueAfterMs };
 }
 
@@ -106,11 +106,11 @@ function toleratedUntilMs({ tolerations = [] }: DeviceRequestAllocationResult, t
 async function reportProgress(
   { client, world }: ControllerContext,
   rule: DeviceTaintRule,
-  uses: readonly DeviceUse[],
+  allocatedDevices: readonly DeviceUse[],
   callContext: CallContext,
 ): Promise<void> {
   const taint = { ...rule.spec.taint, effect: 'NoExecute' };
-  const affectedUses = uses.filter(
+  const affectedUses = allocatedDevices.filter(
     ({ device }) => taintsDevice(rule, device) && toleratedUntilMs(device, taint) < never,
   );
   const affectedPodCount = new Set(affectedUses.map(({ pod }) => pod)).size;

@@ -76,7 +76,7 @@ async function createClaims(
 
 /** Returns undefined if the template does not exist. */
 async function createClaim(context: ControllerContext, pod: Pod, entry: PodResourceClaim, callContext: CallContext) {
-  const warn = (problem: string) => {
+  const recordWarning = (problem: string) => {
     const message = `PodResourceClaim ${entry.name}: ${problem}`;
     context.events.record(pod, { type: 'Warning', reason: 'FailedResourceClaimCreation', message });
   };
@@ -86,7 +86,7 @@ async function createClaim(context: ControllerContext, pod: Pod, entry: PodResou
     .informer<ResourceClaimTemplate>(claimTemplateKind)
     .get(`${namespace}/${templateName}`)?.spec;
   if (template === undefined) {
-    warn(
+    recordWarning(
       `resource claim template "${templateName}": resourceclaimtemplate.resource.k8s.io "${templateName}" not found`,
     );
     return undefined;
@@ -103,7 +103,7 @@ async function createClaim(context: ControllerContext, pod: Pod, entry: PodResou
   try {
     return await context.client.for(resourceClaimKind).create(claim, callContext);
   } catch (error) {
-    if (error instanceof ApiError) warn(`create ResourceClaim : ${error.message}`);
+    if (error instanceof ApiError) recordWarning(`create ResourceClaim : ${error.message}`);
     throw error;
   }
 }
@@ -112,7 +112,7 @@ async function createClaim(context: ControllerContext, pod: Pod, entry: PodResou
  * Joins names into a `generateName` prefix. If the prefix is too long, each name is truncated proportionally.
  */
 function buildNamePrefix(names: readonly string[]): string {
-  const whole = `${names.join('-')}-`;
-  if (whole.length <= prefixLengthMax) return whole;
-  return names.map((name) => name.slice(0, (name.length * prefixLengthMax) / whole.length)).join('-');
+  const fullPrefix = `${names.join('-')}-`;
+  if (fullPrefix.length <= prefixLengthMax) return fullPrefix;
+  return names.map((name) => name.slice(0, (name.length * prefixLengthMax) / fullPrefix.length)).join('-');
 }

@@ -27,8 +27,8 @@ export const resourceClaimController: Controller = {
     const pods = context.informer<Pod>(podKind);
     const claims = context.informer<ResourceClaim>(resourceClaimKind);
     const podsByClaim = pods.index(claimKeysOf);
-    const enqueuePods = (some: readonly Pod[]) => {
-      for (const pod of some) if (pod.spec?.resourceClaims !== undefined) queue.add(`pod ${keyOf(pod)}`);
+    const enqueuePods = (candidates: readonly Pod[]) => {
+      for (const pod of candidates) if (pod.spec?.resourceClaims !== undefined) queue.add(`pod ${keyOf(pod)}`);
     };
     const enqueueClaimsOf = (pod: Pod) => {
       for (const key of claimKeysOf(pod)) queue.add(`claim ${key}`);
@@ -67,7 +67,7 @@ async function releaseClaim(context: ControllerContext, claim: ResourceClaim, ca
   const currentConsumers = claim.status?.reservedFor ?? [];
   const reservedFor: ResourceClaimConsumerReference[] = [];
   for (const consumer of currentConsumers)
-    if (await stillNeeds(context, namespace, consumer, callContext)) reservedFor.push(consumer);
+    if (await isConsumerActive(context, namespace, consumer, callContext)) reservedFor.push(consumer);
   const hasRemovedConsumers = reservedFor.length < currentConsumers.length;
   const isUnused = reservedFor.length === 0;
   if (
@@ -87,7 +87,7 @@ async function releaseClaim(context: ControllerContext, claim: ResourceClaim, ca
     await client.delete(claim.metadata, { preconditions: { uid } }, callContext);
 }
 
-async function stillNeeds(
+async function isConsumerActive(
   context: ControllerContext,
   namespace: string | undefined,
   { apiGroup = '', resource, name, uid }: ResourceClaimConsumerReference,

@@ -22,11 +22,11 @@ export function parseSchedule(text: string, timeZone = 'UTC'): Schedule {
   const cron = parseCron(text);
   if ('everyMs' in cron) return { next: (afterMs) => Math.floor(afterMs / 1_000) * 1_000 + cron.everyMs };
   const { fields } = cron;
-  const zone = zoneOf(cron.timeZone ?? timeZone);
+  const wallClockAt = createWallClock(cron.timeZone ?? timeZone);
   // A field that is just `,` is valid but matches nothing. Return early, to avoid searching five years minute
   // by minute.
   if (fields.minute.values.size === 0 || fields.hour.values.size === 0) return { next: () => undefined };
-  return { next: (afterMs) => findNextRun(fields, zone, afterMs) };
+  return { next: (afterMs) => findNextRun(fields, wallClockAt, afterMs) };
 }
 
 interface WallClockTime {
@@ -39,9 +39,9 @@ interface WallClockTime {
   readonly offsetMs: number;
 }
 
-type Zone = (timeMs: number) => WallClockTime;
+type WallClock = (timeMs: number) => WallClockTime;
 
-function zoneOf(timeZone: string): Zone {
+function createWallClock(timeZone: string): WallClock {
   let formatter: Intl.DateTimeFormat;
   try {
     const numeric = 'numeric' as const;
@@ -61,13 +61,13 @@ function zoneOf(timeZone: string): Zone {
     const parts = new Map(formatter.formatToParts(timeMs).map((part) => [part.type, Number(part.value)]));
     const partOf = (type: Intl.DateTimeFormatPartTypes) => parts.get(type) ?? 0;
     const wallMs = Date.UTC(partOf('year'), partOf('month') - 1, partOf('day'), partOf('hour'), partOf('minute'), partOf('second'));
-    const wall = new Date(wallMs);
+    const localTime = new Date(wallMs);
     return {
       month: partOf('month'),
       day: partOf('day'),
       hour: partOf('hour'),
       minute: partOf('minute'),
-      weekday: wall.getUTCDay(),
+      weekday: localTime.getUTCDay(),
       offsetMs: wallMs - Math.floor(timeMs / 1_000) * 1_000,
     };
   };
@@ -77,29 +77,29 @@ function zoneOf(timeZone: string): Zone {
  * Advances by days, hours and minutes of the wall clock to the next match. Hours that the time zone skips in
  * spring have no runs. Hours that occur twice in autumn have runs both times.
  */
-function findNextRun(fields: CronFields, zone: Zone, afterMs: number): number | undefined {
+function findNextRun(fields: CronFields, wallClockAt: WallClock, afterMs: number): number | undefined {
   let timeMs = (Math.floor(afterMs / minuteMs) + 1) * minuteMs;
   while (timeMs - afterMs < searchHorizonMs) {
-    const wall = zone(timeMs);
-    if (!fields.month.values.has(wall.month) || !matchesDay(fields, wall)) {
-      timeMs = nextMidnight(zone, timeMs, wall);
-    } else if (!fields.hour.values.has(wall.hour)) timeMs += (60 - wall.minute) * minuteMs;
-    else if (!fields.minute.values.has(wall.minute)) timeMs += minuteMs;
+    const localTime = wallClockAt(timeMs);
+    if (!fields.month.values.has(localTime.month) || !matchesDay(fields, localTime)) {
+      timeMs = nextMidnight(wallClockAt, timeMs, localTime);
+    } else if (!fields.hour.values.has(localTime.hour)) timeMs += (60 - localTime.minute) * minuteMs;
+    else if (!fields.minute.values.has(localTime.minute)) timeMs += minuteMs;
     else return timeMs;
   }
   return undefined;
 }
 
 /** If both day fields are restricted, it is enough that one matches (crontab(5)). */
-function matchesDay({ day, weekday }: CronFields, wall: WallClockTime): boolean {
-  const [isDayMatch, isWeekdayMatch] = [day.values.has(wall.day), weekday.values.has(wall.weekday)];
+function matchesDay({ day, weekday }: CronFields, localTime: WallClockTime): boolean {
+  const [isDayMatch, isWeekdayMatch] = [day.values.has(localTime.day), weekday.values.has(localTime.weekday)];
   return day.isAny || weekday.isAny ? isDayMatch && isWeekdayMatch : isDayMatch || isWeekdayMatch;
 }
 
-function nextMidnight(zone: Zone, timeMs: number, wall: WallClockTime): number {
-  const untilMidnightMs = dayMs - (wall.hour * 60 + wall.minute) * minuteMs;
+function nextMidnight(wallClockAt: WallClock, timeMs: number, localTime: WallClockTime): number {
+  const untilMidnightMs = dayMs - (localTime.hour * 60 + localTime.minute) * minuteMs;
   const estimateMs = timeMs + untilMidnightMs;
   // Correct the estimate if the time zone's offset changed in between.
-  const shifted = estimateMs - (zone(estimateMs).offsetMs - wall.offsetMs);
-  return shifted > timeMs ? shifted : estimateMs;
+  const correctedMs = estimateMs - (wallClockAt(estimateMs).offsetMs - localTime.offsetMs);
+  return correctedMs > timeMs ? correctedMs : estimateMs;
 }

@@ -61,15 +61,15 @@ async function reconcile(
   const { deletionTimestamp } = cronJob.metadata;
   const jobs = await listOwnedJobs(context, cronJob, callContext);
   const prunedJobs = await pruneHistory(context, cronJob, jobs, callContext);
-  const { status, jobEvents, unexpected } = computeStatus(cronJob, jobs, prunedJobs);
-  for (const { metadata } of unexpected) {
+  const { status, jobEvents, unexpectedJobs } = computeStatus(cronJob, jobs, prunedJobs);
+  for (const { metadata } of unexpectedJobs) {
     const message = `Saw a job that the controller did not create or forgot: ${metadata.name}`;
     recordEvent(context, cronJob, 'Warning', 'UnexpectedJob', message);
   }
-  const schedule = deletionTimestamp === undefined ? scheduleOf(context, cronJob) : undefined;
-  const started =
+  const schedule = deletionTimestamp === undefined ? parseScheduleOrWarn(context, cronJob) : undefined;
+  const statusAfterStart =
     schedule === undefined ? undefined : await startDueJob(context, { cronJob, jobs, status, schedule }, callContext);
-  const newStatus = started ?? status;
+  const newStatus = statusAfterStart ?? status;
   if (!deepEqual(newStatus, cronJob.status ?? {})) {
     await context.client.for<CronJob>(cronJobKind).updateStatus({ ...cronJob, status: newStatus }, callContext);
     // Record Events only after the status was written, so that a retry after a conflict does not repeat them.
@@ -87,15 +87,15 @@ async function reconcile(
  */
 async function listOwnedJobs(context: ControllerContext, cronJob: CronJob, callContext: CallContext): Promise<Job[]> {
   const { namespace } = cronJob.metadata;
-  const unconfirmed = new Set(cronJob.status?.active?.map(({ name = '' }) => name));
+  const namesToFetch = new Set(cronJob.status?.active?.map(({ name = '' }) => name));
   const jobs: Job[] = [];
   for (const job of context.informer<Job>(jobKind).inNamespace(namespace)) {
     if (!isOwnedBy(job, cronJob)) continue;
-    if (unconfirmed.delete(job.metadata.name) || finalConditionOf(job) !== undefined) jobs.push(job);
-    else unconfirmed.add(job.metadata.name);
+    if (namesToFetch.delete(job.metadata.name) || finalConditionOf(job) !== undefined) jobs.push(job);
+    else namesToFetch.add(job.metadata.name);
   }
-  unconfirmed.delete('');
-  for (const name of unconfirmed) {
+  namesToFetch.delete('');
+  for (const name of namesToFetch) {
     const job = await ignoringNotFound(context.client.for<Job>(jobKind).get(namespace, name, callContext));
     if (job !== undefined && isOwnedBy(job, cronJob)) jobs.push(job);
   }
@@ -112,7 +112,7 @@ function recordEvent(
   context.events.record(cronJob, { type, reason, message });
 }
 
-function scheduleOf(context: ControllerContext, cronJob: CronJob): Schedule | undefined {
+function parseScheduleOrWarn(context: ControllerContext, cronJob: CronJob): Schedule | undefined {
   const { schedule = '', timeZone } = cronJob.spec ?? {};
   try {
     return parseSchedule(schedule, timeZone);
@@ -151,13 +151,13 @@ function computeStatus(
 ): {
   readonly status: CronJobStatus;
   readonly jobEvents: readonly (readonly [reason: string, message: string])[];
-  readonly unexpected: readonly Job[];
+  readonly unexpectedJobs: readonly Job[];
 } {
   const oldStatus = cronJob.status ?? {};
   const jobEvents: [reason: string, message: string][] = [];
   const active: ObjectReference[] = [];
-  const unexpected: Job[] = [];
-  let successMs = Date.parse(oldStatus.lastSuccessfulTime ?? '1970-01-01T00:00:00Z');
+  const unexpectedJobs: Job[] = [];
+  let lastSuccessAtMs = Date.parse(oldStatus.lastSuccessfulTime ?? '1970-01-01T00:00:00Z');
   for (const job of jobs) {
     const { name, uid, annotations } = job.metadata;
     const type = finalConditionOf(job);
@@ -166,11 +166,11 @@ function computeStatus(
     // still identifies the Job as scheduled.
     const isScheduledJob = activeReference !== undefined || annotations?.[scheduledAnnotation] !== undefined;
     if (type === undefined && isScheduledJob) active.push(activeReference ?? referenceTo(job));
-    else if (type === undefined) unexpected.push(job);
+    else if (type === undefined) unexpectedJobs.push(job);
     else if (activeReference !== undefined && !prunedJobs.includes(job))
       jobEvents.push(['SawCompletedJob', `Saw completed job: ${name}, condition: ${type}`]);
     if (type === 'Complete')
-      successMs = Math.max(successMs, Date.parse(job.status?.completionTime ?? '1970-01-01T00:00:00Z'));
+      lastSuccessAtMs = Math.max(lastSuccessAtMs, Date.parse(job.status?.completionTime ?? '1970-01-01T00:00:00Z'));
   }
   for (const reference of oldStatus.active ?? [])
     if (!jobs.some((job) => job.metadata.uid === reference.uid))
@@ -179,9 +179,9 @@ function computeStatus(
   const status = {
     ...otherFields,
     ...(active.length === 0 ? {} : { active }),
-    ...(successMs === 0 ? {} : { lastSuccessfulTime: timestamp(successMs) }),
+    ...(lastSuccessAtMs === 0 ? {} : { lastSuccessfulTime: timestamp(lastSuccessAtMs) }),
   };
-  return { status, jobEvents, unexpected };
+  return { status, jobEvents, unexpectedJobs };
 }
 
 function referenceTo(job: Job): ObjectReference {
@@ -210,11 +210,11 @@ export function mostRecentScheduleTime(
   nowMs: number,
 ): { readonly atMs: number | undefined; readonly missedCount: number } {
   const { startingDeadlineSeconds } = cronJob.spec ?? {};
-  const since = cronJob.status?.lastScheduleTime ?? cronJob.metadata.creationTimestamp ?? timestamp(nowMs);
+  const lastScheduledAt = cronJob.status?.lastScheduleTime ?? cronJob.metadata.creationTimestamp ?? timestamp(nowMs);
   const earliestStartMs = nowMs - (startingDeadlineSeconds ?? Number.POSITIVE_INFINITY) * 1000;
   let atMs: number | undefined;
   let missedCount = 0;
-  let cursorMs = Math.max(Date.parse(since), earliestStartMs);
+  let cursorMs = Math.max(Date.parse(lastScheduledAt), earliestStartMs);
   for (
     let nextRunMs = schedule.next(cursorMs);
     nextRunMs !== undefined && nextRunMs <= nowMs;
@@ -225,8 +225,8 @@ export function mostRecentScheduleTime(
     cursorMs = nextRunMs;
     if (missedCount <= missedRunsMax) continue;
     // There are too many missed runs to visit each, so search backwards from the current time.
-    const skipTo = findLatestRun(schedule, cursorMs, nowMs);
-    return { atMs: skipTo, missedCount };
+    const latestRunMs = findLatestRun(schedule, cursorMs, nowMs);
+    return { atMs: latestRunMs, missedCount };
   }
   return { atMs, missedCount };
 }
@@ -343,8 +343,8 @@ async function createJob(
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (error.reason === 'AlreadyExists') {
-      const taken = await client.get(namespace, name, callContext);
-      return isOwnedBy(taken, cronJob) ? taken : undefined;
+      const existingJob = await client.get(namespace, name, callContext);
+      return isOwnedBy(existingJob, cronJob) ? existingJob : undefined;
     }
     recordEvent(context, cronJob, 'Warning', 'FailedCreate', `Error creating job: ${error.message}`);
     throw error;

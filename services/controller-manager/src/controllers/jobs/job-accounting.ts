@@ -39,25 +39,25 @@ export const isTracked = (pod: Pod): boolean => pod.metadata.finalizers?.include
  */
 export function countPods(job: Job, pods: readonly Pod[], endingCondition?: EndingCondition): PodAccounting {
   const oldStatus = job.status ?? {};
-  const tracked = pods.filter(isTracked);
-  const trackedUids = new Set(tracked.map(uidOf));
-  const { succeeded: wasSucceeded = [], failed: wasFailed = [] } = oldStatus.uncountedTerminatedPods ?? {};
-  const succeeded = wasSucceeded.filter((uid) => trackedUids.has(uid));
-  const failed = wasFailed.filter((uid) => trackedUids.has(uid));
+  const trackedPods = pods.filter(isTracked);
+  const trackedUids = new Set(trackedPods.map(uidOf));
+  const { succeeded: uncountedSucceeded = [], failed: uncountedFailed = [] } = oldStatus.uncountedTerminatedPods ?? {};
+  const succeeded = uncountedSucceeded.filter((uid) => trackedUids.has(uid));
+  const failed = uncountedFailed.filter((uid) => trackedUids.has(uid));
   const counts = {
-    succeeded: (oldStatus.succeeded ?? 0) + wasSucceeded.length - succeeded.length,
-    failed: (oldStatus.failed ?? 0) + wasFailed.length - failed.length,
+    succeeded: (oldStatus.succeeded ?? 0) + uncountedSucceeded.length - succeeded.length,
+    failed: (oldStatus.failed ?? 0) + uncountedFailed.length - failed.length,
   };
   const uncountedUids = new Set([...succeeded, ...failed]);
   const isNew = (pod: Pod) => !uncountedUids.has(uidOf(pod)) && hasValidIndex(job, pod);
   // Pods that a successful job deletes do not count as failed.
   const isFinished = (pod: Pod) =>
     isSucceeded(pod) || (isFailed(job, pod) && !(endingCondition === 'SuccessCriteriaMet' && isTerminating(pod)));
-  const finishedPods = tracked.filter((pod) => isNew(pod) && isFinished(pod));
+  const finishedPods = trackedPods.filter((pod) => isNew(pod) && isFinished(pod));
   const indexAccounting = isIndexed(job.spec) ? countIndexes(job, finishedPods, pods.filter(isActive)) : undefined;
   const failedByIndex = indexAccounting?.failedByIndex ?? new Map<number, Pod>();
   const releasesAll = endingCondition !== undefined || job.metadata.deletionTimestamp !== undefined;
-  const podsToRelease = tracked
+  const podsToRelease = trackedPods
     .filter((pod) => releasesAll || (isFinished(pod) && failedByIndex.get(completionIndexOf(pod) ?? -1) !== pod))
     .slice(0, uncountedMax);
   for (const pod of podsToRelease.filter(isNew)) {
@@ -77,7 +77,7 @@ export function hasValidIndex({ spec }: Job, pod: Pod): boolean {
 }
 
 /** Returns the number of succeeded or failed pods, including those that are still listed by uid. */
-export function totalOf(status: JobStatus, field: 'succeeded' | 'failed'): number {
+export function totalPodCount(status: JobStatus, field: 'succeeded' | 'failed'): number {
   return (status[field] ?? 0) + (status.uncountedTerminatedPods?.[field]?.length ?? 0);
 }
 
@@ -124,8 +124,8 @@ export async function releasePods(
 async function releasePod(context: ControllerContext, pod: Pod, callContext: CallContext): Promise<void> {
   const { namespace, name, resourceVersion } = pod.metadata;
   // An orphan that a job has adopted meanwhile must keep the finalizer.
-  const unchanged = controllerOf(pod) === undefined ? { resourceVersion } : {};
-  const patch = { metadata: { ...unchanged, '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } };
+  const precondition = controllerOf(pod) === undefined ? { resourceVersion } : {};
+  const patch = { metadata: { ...precondition, '$deleteFromPrimitiveList/finalizers': [trackingFinalizer] } };
   await ignoringNotFound(
     context.client.for<Pod>(podKind).patch({ namespace, name }, 'strategic', patch, callContext),
   );

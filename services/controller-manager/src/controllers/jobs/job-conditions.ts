@@ -1,7 +1,7 @@
 import { type Job, type JobCondition, type JobStatus, type Pod, timestamp } from '@kubelab/api';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import { isActive } from '../../pods.js';
-import { type EndingCondition, type PodAccounting, totalOf } from './job-accounting.js';
+import { type EndingCondition, type PodAccounting, totalPodCount } from './job-accounting.js';
 import { parseIndexes } from './job-indexes.js';
 import { isSucceeded, matchFailurePolicy, matchSuccessPolicy, countRestarts } from './job-policy.js';
 
@@ -12,7 +12,7 @@ export interface JobOutcome {
 }
 
 const makeFailure = (reason: string, message: string): JobOutcome => ({ type: 'FailureTarget', reason, message });
-const success = (reason: string, message: string): JobOutcome => ({
+const makeSuccess = (reason: string, message: string): JobOutcome => ({
   type: 'SuccessCriteriaMet',
   reason,
   message,
@@ -49,7 +49,7 @@ export function decideOutcome(
     .find(({ action }) => action === 'FailJob');
   if (failJobMatch !== undefined) return makeFailure('PodFailurePolicy', failJobMatch.message);
   const restartCount = template?.spec?.restartPolicy === 'OnFailure' ? countRestarts(pods) : 0;
-  if (totalOf(status, 'failed') > backoffLimit || restartCount >= Math.max(1, backoffLimit))
+  if (totalPodCount(status, 'failed') > backoffLimit || restartCount >= Math.max(1, backoffLimit))
     return makeFailure('BackoffLimitExceeded', 'Job has reached the specified backoff limit');
   // withSuspension() resets the startTime of a job that is being resumed, so its deadline starts again.
   if ((msUntilDeadline(job, withSuspension(job, status, nowMs), nowMs) ?? 1) <= 0)
@@ -64,9 +64,9 @@ export function decideOutcome(
   if (failedIndexes.size > 0 && completedIndexes.size + failedIndexes.size >= (completions ?? 0))
     return makeFailure('FailedIndexes', 'Job has failed indexes');
   const successMessage = matchSuccessPolicy(job.spec, completedIndexes);
-  if (successMessage !== undefined) return success('SuccessPolicy', successMessage);
-  if (totalOf(status, 'succeeded') < (completions ?? 1) || pods.some(isActive)) return undefined;
-  return success('CompletionsReached', 'Reached expected number of succeeded pods');
+  if (successMessage !== undefined) return makeSuccess('SuccessPolicy', successMessage);
+  if (totalPodCount(status, 'succeeded') < (completions ?? 1) || pods.some(isActive)) return undefined;
+  return makeSuccess('CompletionsReached', 'Reached expected number of succeeded pods');
 }
 
 function withJobCondition(status: JobStatus, condition: JobCondition, nowMs: number): JobStatus {

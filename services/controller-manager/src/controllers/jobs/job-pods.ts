@@ -6,7 +6,7 @@ import {
   hasValidIndex,
   isTracked,
   type PodAccounting,
-  totalOf,
+  totalPodCount,
   trackingFinalizer,
 } from './job-accounting.js';
 import { failureAnnotations, indexBackoffEndMs } from './job-backoff.js';
@@ -37,25 +37,25 @@ export function planPods(
 ): PodPlan {
   const { parallelism = 1, completions, suspend, backoffLimitPerIndex } = job.spec ?? {};
   if (suspend === true) return { podsToDelete: active };
-  const succeeded = totalOf(accounting.status, 'succeeded');
+  const succeededCount = totalPodCount(accounting.status, 'succeeded');
   // Without a number of completions, the first success means that there is no more work.
-  if (completions === undefined && succeeded > 0) return {};
-  const desiredCount = Math.min(parallelism, Math.max(0, (completions ?? parallelism) - succeeded));
-  const podsToDelete = surplus(job, active, desiredCount).slice(0, burstMax);
+  if (completions === undefined && succeededCount > 0) return {};
+  const desiredCount = Math.min(parallelism, Math.max(0, (completions ?? parallelism) - succeededCount));
+  const podsToDelete = findSurplusPods(job, active, desiredCount).slice(0, burstMax);
   const occupyingPods = replacesOnlyFailed(job) ? [...active, ...terminating] : active;
   const missingCount = Math.min(desiredCount - occupyingPods.length, burstMax);
   if (missingCount <= 0 || podsToDelete.length > 0) return { podsToDelete };
   if (backoffLimitPerIndex === undefined && backoffEndMs > nowMs) return { requeueAfterMs: backoffEndMs - nowMs };
   if (!isIndexed(job.spec)) return { podsToCreate: Array.from({ length: missingCount }, () => buildPod(job)) };
   const indexes = findPendingIndexes(job, accounting, occupyingPods, missingCount);
-  const waitMs = (index: number) => indexBackoffEndMs(accounting.failedByIndex.get(index)) - nowMs;
-  const dueIndexes = indexes.filter((index) => waitMs(index) <= 0);
-  if (dueIndexes.length === 0 && indexes.length > 0) return { requeueAfterMs: Math.min(...indexes.map(waitMs)) };
+  const backoffLeftMsOf = (index: number) => indexBackoffEndMs(accounting.failedByIndex.get(index)) - nowMs;
+  const dueIndexes = indexes.filter((index) => backoffLeftMsOf(index) <= 0);
+  if (dueIndexes.length === 0 && indexes.length > 0) return { requeueAfterMs: Math.min(...indexes.map(backoffLeftMsOf)) };
   return { podsToCreate: dueIndexes.map((index) => buildPod(job, index, accounting.failedByIndex.get(index))) };
 }
 
 /** Returns the pods beyond the wanted number, those with an invalid index, and duplicates of an index. */
-function surplus(job: Job, active: readonly Pod[], desiredCount: number): Pod[] {
+function findSurplusPods(job: Job, active: readonly Pod[], desiredCount: number): Pod[] {
   const retainedSlots = new Set<Pod | number | undefined>();
   const excessPods: Pod[] = [];
   for (const pod of sortForDeletion(active).reverse()) {
@@ -69,13 +69,13 @@ function surplus(job: Job, active: readonly Pod[], desiredCount: number): Pod[] 
 /** Returns the first `count` indexes that have neither a result nor a pod. */
 function findPendingIndexes(job: Job, { status }: PodAccounting, occupyingPods: readonly Pod[], count: number): number[] {
   const indexCount = job.spec?.completions ?? 0;
-  const taken = new Set([
+  const takenIndexes = new Set([
     ...parseIndexes(status.completedIndexes, indexCount),
     ...parseIndexes(status.failedIndexes, indexCount),
     ...occupyingPods.map(completionIndexOf),
   ]);
   const freeIndexes: number[] = [];
-  for (let index = 0; index < indexCount && freeIndexes.length < count; index += 1) if (!taken.has(index)) freeIndexes.push(index);
+  for (let index = 0; index < indexCount && freeIndexes.length < count; index += 1) if (!takenIndexes.has(index)) freeIndexes.push(index);
   return freeIndexes;
 }
 
@@ -105,15 +105,15 @@ function buildPod(job: Job, index?: number, predecessor?: Pod): Pod {
     spec: {
       ...basePod.spec,
       hostname: name,
-      containers: basePod.spec.containers.map(withIndex),
+      containers: basePod.spec.containers.map(withIndexVariable),
       ...(basePod.spec.initContainers === undefined
         ? {}
-        : { initContainers: basePod.spec.initContainers.map(withIndex) }),
+        : { initContainers: basePod.spec.initContainers.map(withIndexVariable) }),
     },
   };
 }
 
-function withIndex(container: Container): Container {
+function withIndexVariable(container: Container): Container {
   if (container.env?.some(({ name }) => name === 'JOB_COMPLETION_INDEX') === true) return container;
   const fieldPath = `metadata.labels['${completionIndexKey}']`;
   const variable = { name: 'JOB_COMPLETION_INDEX', valueFrom: { fieldRef: { apiVersion: 'v1', fieldPath } } };

@@ -43,8 +43,8 @@ import {
 import { type LivePods, type PodPlan, planPods } from './job-pods.js';
 import { buildFailureStep } from './job-steps.js';
 
-const thisController = 'kubernetes.io/job-controller';
-const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? thisController) === thisController;
+const controllerName = 'kubernetes.io/job-controller';
+const isManagedHere = ({ spec }: Job): boolean => (spec?.managedBy ?? controllerName) === controllerName;
 
 /** Runs pods to completion. The pod counts stay correct after a controller crash; see job-accounting.ts. */
 export const jobController: Controller = {
@@ -62,7 +62,7 @@ interface JobSnapshot extends LivePods {
   readonly job: Job;
   readonly pods: readonly Pod[];
   /** The watch has confirmed all earlier creations and deletions. */
-  readonly settled: boolean;
+  readonly expectationsSatisfied: boolean;
   readonly nowMs: number;
 }
 
@@ -142,18 +142,18 @@ class JobManager {
       );
       return undefined;
     }
-    const waitMs = this.#expectations.waitMs(key, context.world.clock.monotonicMs());
-    if (waitMs > 0) this.#queue.addAfter(key, waitMs);
+    const expectationsWaitMs = this.#expectations.remainingMs(key, context.world.clock.monotonicMs());
+    if (expectationsWaitMs > 0) this.#queue.addAfter(key, expectationsWaitMs);
     const claim = { owner: job, ownerKind: jobKind, selector: job.spec?.selector, kind: podKind, candidates };
     const pods = await claimObjects(context, { finalizer: trackingFinalizer, ...claim }, callContext);
     const terminating = pods.filter((pod) => isTerminating(pod) && !isFinished(pod));
     const nowMs = context.world.clock.nowMs();
-    const snapshot = { job, pods, active: pods.filter(isActive), terminating, settled: waitMs === 0, nowMs };
+    const snapshot = { job, pods, active: pods.filter(isActive), terminating, expectationsSatisfied: expectationsWaitMs === 0, nowMs };
     const accounting = countPods(job, pods);
-    const verdict = decideOutcome(job, pods, accounting, nowMs);
-    const failure = await (verdict === undefined
+    const outcome = decideOutcome(job, pods, accounting, nowMs);
+    const failure = await (outcome === undefined
       ? this.#syncRunningJob(snapshot, accounting, callContext)
-      : this.#finishJob(snapshot, verdict, callContext));
+      : this.#finishJob(snapshot, outcome, callContext));
     if (failure !== undefined) throw failure;
     return undefined;
   }
@@ -164,23 +164,23 @@ class JobManager {
     accounting: PodAccounting,
     callContext: CallContext,
   ): Promise<ApiError | undefined> {
-    const { job, active, terminating, settled, nowMs } = snapshot;
+    const { job, active, terminating, expectationsSatisfied, nowMs } = snapshot;
     const key = keyOf(job);
     const backoff = this.#backoffs.get(key) ?? new Backoff();
     this.#backoffs.set(key, backoff);
     backoff.recordFinished(accounting.finishedPods);
-    const mayChangePods = settled && job.metadata.deletionTimestamp === undefined;
+    const mayChangePods = expectationsSatisfied && job.metadata.deletionTimestamp === undefined;
     const plan = mayChangePods ? planPods(job, snapshot, accounting, { nowMs, backoffEndMs: backoff.endsAtMs }) : {};
     const removedPods = new Set(plan.podsToDelete);
     // Remove the finalizer first, so that pods deleted by a suspension or scale-down do not count as failed.
     await releasePods(this.#context, [...removedPods].filter(isTracked), callContext);
     const { createdCount, failure } = await this.#applyPlan(job, plan, callContext);
-    const staying = active.filter((pod) => !removedPods.has(pod));
+    const remainingPods = active.filter((pod) => !removedPods.has(pod));
     // While earlier changes are not confirmed, keep the old counts. Otherwise they would go back and forth.
-    const counts = settled
+    const counts = expectationsSatisfied
       ? {
-          active: staying.length + createdCount,
-          ready: staying.filter(isReady).length,
+          active: remainingPods.length + createdCount,
+          ready: remainingPods.filter(isReady).length,
           terminating: terminating.length + removedPods.size,
         }
       : {};
@@ -201,21 +201,21 @@ class JobManager {
    */
   async #finishJob(
     snapshot: JobSnapshot,
-    verdict: JobOutcome,
+    outcome: JobOutcome,
     callContext: CallContext,
   ): Promise<ApiError | undefined> {
-    const { job, pods, active, settled, nowMs } = snapshot;
-    const { status, podsToRelease } = countPods(job, pods, verdict.type);
+    const { job, pods, active, expectationsSatisfied, nowMs } = snapshot;
+    const { status, podsToRelease } = countPods(job, pods, outcome.type);
     const terminating = active.length + snapshot.terminating.length;
-    const isFinal = settled && terminating + podsToRelease.length === 0;
+    const isFinal = expectationsSatisfied && terminating + podsToRelease.length === 0;
     await this.#writeStatus(
       job,
-      withOutcome({ ...status, active: 0, ready: 0, terminating }, verdict, isFinal, nowMs),
+      withOutcome({ ...status, active: 0, ready: 0, terminating }, outcome, isFinal, nowMs),
       callContext,
     );
-    const incidentStep = buildFailureStep(job, pods, verdict);
+    const incidentStep = buildFailureStep(job, pods, outcome);
     if (incidentStep !== undefined) this.#context.tracer?.recordStep(incidentStep);
-    const { failure } = await this.#applyPlan(job, settled ? { podsToDelete: active } : {}, callContext);
+    const { failure } = await this.#applyPlan(job, expectationsSatisfied ? { podsToDelete: active } : {}, callContext);
     await releasePods(this.#context, podsToRelease, callContext);
     return failure;
   }

@@ -8,13 +8,13 @@ import { jobKind } from '../../kinds.js';
  * Returns when a finished job is deleted according to ttlSecondsAfterFinished, or undefined if it is kept.
  */
 function expiryMsOf(job: Job | undefined): number | undefined {
-  const ttl = job?.spec?.ttlSecondsAfterFinished;
+  const ttlSeconds = job?.spec?.ttlSecondsAfterFinished;
   const finishedCondition = job?.status?.conditions?.find(
     (condition) =>
       condition.status === 'True' && (condition.type === 'Complete' || condition.type === 'Failed'),
   );
-  if (ttl === undefined || finishedCondition?.lastTransitionTime === undefined) return undefined;
-  return Date.parse(finishedCondition.lastTransitionTime) + ttl * 1000;
+  if (ttlSeconds === undefined || finishedCondition?.lastTransitionTime === undefined) return undefined;
+  return Date.parse(finishedCondition.lastTransitionTime) + ttlSeconds * 1000;
 }
 
 /** Deletes finished jobs and their pods when their TTL expires. */

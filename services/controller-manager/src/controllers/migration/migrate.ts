@@ -59,7 +59,7 @@ export async function migrate(
     return undefined;
   }
   const { items, resourceVersion } = await client.for(kind).list({}, callContext);
-  const started = await updateMigrationStatus(
+  const runningMigration = await updateMigrationStatus(
     context,
     { ...migration, status: { resourceVersion, ...migration.status } },
     runningStage,
@@ -69,7 +69,7 @@ export async function migrate(
   const outcome = await rewriteObjects(context, kind, items, callContext);
   // Update the CRD first, so that a client which waits for the migration may remove old versions.
   if (definition) await updateCrdStatus(context, definition, outcome, callContext);
-  await updateMigrationStatus(context, started, outcome, callContext);
+  await updateMigrationStatus(context, runningMigration, outcome, callContext);
   return undefined;
 }
 

@@ -10,14 +10,14 @@ export interface NamespaceContent {
   /** Errors of kinds that could not be listed or deleted. */
   readonly failures: Error[];
   /** The `GROUP/VERSION` of each API whose kinds are unknown. */
-  readonly undiscovered?: readonly string[];
+  readonly undiscoveredApis?: readonly string[];
 }
 
 /**
  * Returns what to report while a terminating namespace still has pods. As in Kubernetes 1.34, the pods are
  * not counted, and a failure is reported only after their grace period.
  */
-export function whilePodsRemain(namespace: string, areOverdue: boolean): NamespaceContent {
+export function contentWhilePodsRemain(namespace: string, areOverdue: boolean): NamespaceContent {
   const failure = new Error(
     `unexpected items still remain in namespace: ${namespace} for gvr: /v1, Resource=pods`,
   );
@@ -47,14 +47,14 @@ const okConditions: readonly (readonly [type: string, reason: string, message: s
  */
 export function computeNamespaceConditions(
   currentConditions: Conditions | undefined,
-  { countsByKind, countsByFinalizer, failures, undiscovered = [] }: NamespaceContent,
+  { countsByKind, countsByFinalizer, failures, undiscoveredApis = [] }: NamespaceContent,
   nowMs: number,
 ): Conditions {
   const problems = new Map<string, readonly [reason: string, message: string]>();
-  if (undiscovered.length > 0) {
-    const details = undiscovered.map((api) => `${api}: stale GroupVersion discovery: ${api}`).join(', ');
+  if (undiscoveredApis.length > 0) {
+    const details = undiscoveredApis.map((api) => `${api}: stale GroupVersion discovery: ${api}`).join(', ');
     const cause = `unable to retrieve the complete list of server APIs: ${details}`;
-    const message = `Discovery failed for some groups, ${undiscovered.length} failing: ${cause}`;
+    const message = `Discovery failed for some groups, ${undiscoveredApis.length} failing: ${cause}`;
     problems.set('NamespaceDeletionDiscoveryFailure', ['DiscoveryFailed', message]);
   }
   if (failures.length > 0) {

@@ -17,7 +17,7 @@ import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { listCustomKinds } from '../../custom-kinds.js';
 import { apiServiceKind } from '../../kinds.js';
-import { type NamespaceContent, computeNamespaceConditions, whilePodsRemain } from './namespace-conditions.js';
+import { type NamespaceContent, computeNamespaceConditions, contentWhilePodsRemain } from './namespace-conditions.js';
 
 const requeueMinMs = 500;
 /** The longest delay before the next check while finalizers remain, as in Kubernetes. */
@@ -72,12 +72,12 @@ async function reconcile(
   const waitedMs = context.world.clock.nowMs() - Date.parse(namespace.metadata.deletionTimestamp);
   // The keys are `RESOURCE.GROUP`, and the group of pods is empty.
   const contentToReport = remainingContent.countsByKind.has('pods.')
-    ? whilePodsRemain(name, hasOverduePods(context, name, remainingContent, waitedMs))
+    ? contentWhilePodsRemain(name, hasOverduePods(context, name, remainingContent, waitedMs))
     : remainingContent;
   const latestNamespace = await writeConditions(
     context,
     namespace,
-    { ...contentToReport, undiscovered: discovery.unavailableApis },
+    { ...contentToReport, undiscoveredApis: discovery.unavailableApis },
     callContext,
   );
   const [failure] = remainingContent.failures;

@@ -26,7 +26,7 @@ function zoneOf(node: Node): string {
   return zoneLabels.map((label) => node.metadata.labels?.[label] ?? '').join('/');
 }
 
-export function zoneStates(nodes: readonly Node[]): Map<string, ZoneState> {
+export function computeZoneStates(nodes: readonly Node[]): Map<string, ZoneState> {
   const countsByZone = new Map<string, { healthy: number; unhealthy: number }>();
   for (const node of nodes) {
     const zoneCounts = countsByZone.get(zoneOf(node)) ?? { healthy: 0, unhealthy: 0 };
@@ -63,7 +63,7 @@ export class EvictionRateLimiter {
   }
 
   /** Returns whether the node's pods may be evicted now. If so, the zone's next node has to wait. */
-  take(node: Node, nodes: readonly Node[]): boolean {
+  tryAcquire(node: Node, nodes: readonly Node[]): boolean {
     const zone = zoneOf(node);
     const perSecond = evictionsPerSecond(zone, nodes);
     const nowMs = this.#world.clock.monotonicMs();
@@ -75,9 +75,9 @@ export class EvictionRateLimiter {
 }
 
 export function evictionsPerSecond(zone: string, nodes: readonly Node[]): number {
-  const states = zoneStates(nodes);
+  const states = computeZoneStates(nodes);
   if ([...states.values()].every((state) => state === 'full')) return 0;
   if (states.get(zone) !== 'partial') return normalPerSecond;
-  const size = nodes.filter((candidate) => zoneOf(candidate) === zone).length;
-  return size > largeClusterNodes ? secondaryPerSecond : 0;
+  const zoneSize = nodes.filter((candidate) => zoneOf(candidate) === zone).length;
+  return zoneSize > largeClusterNodes ? secondaryPerSecond : 0;
 }

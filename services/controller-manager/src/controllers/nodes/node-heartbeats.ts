@@ -17,7 +17,7 @@ const watchesMax = 256;
 
 export interface NodeTimeouts {
   /** The longest time without a heartbeat. */
-  readonly silenceMs: number;
+  readonly heartbeatTimeoutMs: number;
   /** The time for a kubelet that has exited to start again. */
   readonly restartGraceMs: number;
 }
@@ -29,7 +29,7 @@ export interface NodeTimeouts {
 export function resolveNodeTimeouts({ nodeMonitorGraceMs, nodeRestartGraceMs }: ControllerOptions): NodeTimeouts {
   const isDefault = nodeMonitorGraceMs === nodeMonitorGraceMsDefault;
   const restartGraceMs = nodeRestartGraceMs ?? (isDefault ? nodeRestartGraceMsDefault : nodeMonitorGraceMs);
-  return { silenceMs: Math.max(twoRenewalsMs, nodeMonitorGraceMs), restartGraceMs };
+  return { heartbeatTimeoutMs: Math.max(twoRenewalsMs, nodeMonitorGraceMs), restartGraceMs };
 }
 
 interface Heartbeat {
@@ -60,7 +60,7 @@ export class NodeHeartbeats {
   readonly #kubeletsByAddress = new Map<string, WatchedKubelet>();
   readonly #addressesByNode = new Map<string, string>();
   #lastLeaseEventAtMs = 0;
-  #stopped = false;
+  #isStopped = false;
 
   /** `checkIntervalMs` is the interval at which lossReasonOf() is called for each node. */
   constructor(
@@ -112,14 +112,14 @@ export class NodeHeartbeats {
     const { name } = node.metadata;
     this.#observedTime.sample();
     const heartbeat = this.#heartbeats.get(name);
-    const watch = this.#watch(node);
+    const watch = this.#watchKubelet(node);
     if (heartbeat === undefined) {
       this.recordHeartbeat(name);
       return undefined;
     }
-    const silentMs = this.#lastLeaseEventAtMs - heartbeat.observedAtMs;
+    const sinceHeartbeatMs = this.#lastLeaseEventAtMs - heartbeat.observedAtMs;
     if (this.#hasExited(heartbeat, watch)) return 'ended';
-    return silentMs > this.#limits.silenceMs ? 'silent' : undefined;
+    return sinceHeartbeatMs > this.#limits.heartbeatTimeoutMs ? 'silent' : undefined;
   }
 
   /**
@@ -136,28 +136,28 @@ export class NodeHeartbeats {
 
   forget(name: string): void {
     this.#heartbeats.delete(name);
-    this.#unwatch(name);
+    this.#unwatchKubelet(name);
   }
 
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
     for (const { watch } of this.#kubeletsByAddress.values()) watch.close();
     this.#kubeletsByAddress.clear();
     this.#addressesByNode.clear();
   }
 
-  #watch(node: Node): ProcessWatch | undefined {
-    if (this.#stopped) return undefined;
+  #watchKubelet(node: Node): ProcessWatch | undefined {
+    if (this.#isStopped) return undefined;
     const { name } = node.metadata;
     // Kubernetes' kubelet does not serve kubelab's wire protocol, so only its Lease counts.
     if (hasForeignKubelet(node)) {
-      this.#unwatch(name);
+      this.#unwatchKubelet(name);
       return undefined;
     }
     const host = node.status?.addresses?.find(({ type }) => type === 'InternalIP')?.address ?? '';
     const port = node.status?.daemonEndpoints?.kubeletEndpoint?.Port ?? 0;
     const kubeletAddress = `${host}:${port}`;
-    if (this.#addressesByNode.get(name) !== kubeletAddress) this.#unwatch(name);
+    if (this.#addressesByNode.get(name) !== kubeletAddress) this.#unwatchKubelet(name);
     const watchedKubelet = this.#kubeletsByAddress.get(kubeletAddress);
     const canWatch = host !== '' && port > 0 && port <= 65_535 && this.#kubeletsByAddress.size < watchesMax;
     if (watchedKubelet === undefined && !canWatch) return undefined;
@@ -174,7 +174,7 @@ export class NodeHeartbeats {
     return watch;
   }
 
-  #unwatch(name: string): void {
+  #unwatchKubelet(name: string): void {
     const kubeletAddress = this.#addressesByNode.get(name) ?? '';
     const kubelet = this.#kubeletsByAddress.get(kubeletAddress);
     this.#addressesByNode.delete(name);

@@ -22,17 +22,17 @@ const subnetsMax = 4_096;
 const configKey = `${joinConfigMap.namespace}/${joinConfigMap.name}`;
 
 /**
- * Returns a /24 of an IPv4 range that overlaps none of `taken`. The search wraps around, and begins after
+ * Returns a /24 of an IPv4 range that overlaps none of `usedCidrs`. The search wraps around, and begins after
  * `lastAssignedCidr`, so the addresses of a deleted node are used again as late as possible.
  */
-export function findFreePodCidr(range: string, taken: readonly string[], lastAssignedCidr = ''): string | undefined {
-  const whole = parseCidr(range);
-  if (whole?.address.version !== 4 || whole.prefix > nodePrefixLength) return undefined;
-  const usedSubnets = taken.flatMap((text) => parseCidr(text) ?? []);
+export function findFreePodCidr(range: string, usedCidrs: readonly string[], lastAssignedCidr = ''): string | undefined {
+  const clusterRange = parseCidr(range);
+  if (clusterRange?.address.version !== 4 || clusterRange.prefix > nodePrefixLength) return undefined;
+  const usedSubnets = usedCidrs.flatMap((text) => parseCidr(text) ?? []);
   const overlapsUsedSubnet = (subnet: Cidr) =>
     usedSubnets.some((other) => containsCidr(other, subnet) || containsCidr(subnet, other));
-  const length = Math.min(subnetsMax, sizeOfCidr(whole) / addressesPerNode);
-  const subnets = Array.from({ length }, (_, index) => `${addressInCidr(whole, index * addressesPerNode)}/${nodePrefixLength}`);
+  const length = Math.min(subnetsMax, sizeOfCidr(clusterRange) / addressesPerNode);
+  const subnets = Array.from({ length }, (_, index) => `${addressInCidr(clusterRange, index * addressesPerNode)}/${nodePrefixLength}`);
   const startIndex = subnets.indexOf(lastAssignedCidr) + 1;
   return [...subnets.slice(startIndex), ...subnets.slice(0, startIndex)].find((text) => {
     const subnet = parseCidr(text);
@@ -74,8 +74,8 @@ export const nodeIpamController: Controller = {
       const node = nodes.get(name);
       const range = configMaps.get(configKey)?.data?.podRange;
       if (node === undefined || range === undefined || !lacksCidr(node)) return undefined;
-      const taken = [...nodes.list().flatMap(({ spec }) => spec?.podCIDRs ?? []), ...assignedCidrs.values()];
-      const podCIDR = assignedCidrs.get(name) ?? findFreePodCidr(range, taken, lastAssignedCidr);
+      const usedCidrs = [...nodes.list().flatMap(({ spec }) => spec?.podCIDRs ?? []), ...assignedCidrs.values()];
+      const podCIDR = assignedCidrs.get(name) ?? findFreePodCidr(range, usedCidrs, lastAssignedCidr);
       if (podCIDR === undefined) {
         recordNodeEvent(context, node, 'CIDRNotAvailable', 'status is now: CIDRNotAvailable');
         return undefined;

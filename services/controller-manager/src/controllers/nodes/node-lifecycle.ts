@@ -16,7 +16,7 @@ import type { Controller, ControllerContext } from '../../controller.js';
 import { EvictionRateLimiter } from './eviction-rates.js';
 import { NodeHeartbeats, resolveNodeTimeouts } from './node-heartbeats.js';
 import { NodeIncidentRecorder } from './node-steps.js';
-import { isReadinessNoExecute, taintsFor, unreachable } from './node-taints.js';
+import { isReadinessNoExecute, computeTaints, unreachableTaintKey } from './node-taints.js';
 
 const conditionTypes = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];
 
@@ -73,12 +73,12 @@ export const nodeLifecycleController: Controller = {
         return undefined;
       }
       const lossReason = heartbeats.lossReasonOf(node);
-      if (lossReason === undefined && statusOf(node, 'Ready') !== 'Unknown') incidents.forget(name);
-      const updated =
-        lossReason === undefined || statusOf(node, 'Ready') === 'Unknown'
+      if (lossReason === undefined && conditionStatusOf(node, 'Ready') !== 'Unknown') incidents.forget(name);
+      const updatedNode =
+        lossReason === undefined || conditionStatusOf(node, 'Ready') === 'Unknown'
           ? node
           : await markUnknown({ ...context, incidents }, node, podsByNode.get(name), incidents.recordLoss(name, lossReason, callContext));
-      await syncNode({ ...context, incidents }, updated, rateLimiter, incidents.withLossTrace(name, callContext));
+      await syncNode({ ...context, incidents }, updatedNode, rateLimiter, incidents.withLossTrace(name, callContext));
       return { requeueAfterMs: checkEveryMs };
     };
   },
@@ -111,35 +111,35 @@ async function markUnknown(
 ): Promise<Node> {
   const now = timestamp(context.world.clock.nowMs());
   const currentConditions = node.status?.conditions ?? [];
-  const unknown = { status: 'Unknown', lastTransitionTime: now };
-  const stopped = {
-    ...unknown,
+  const unknownFields = { status: 'Unknown', lastTransitionTime: now };
+  const stoppedPostingFields = {
+    ...unknownFields,
     reason: 'NodeStatusUnknown',
     message: 'Kubelet stopped posting node status.',
   };
   const neverPostedFields = {
-    ...unknown,
+    ...unknownFields,
     reason: 'NodeStatusNeverUpdated',
     message: 'Kubelet never posted node status.',
   };
   const lastHeartbeatTime = node.metadata.creationTimestamp ?? now;
   const conditions: NodeCondition[] = [
     ...currentConditions.map((condition) =>
-      conditionTypes.includes(condition.type) ? { ...condition, ...stopped } : condition,
+      conditionTypes.includes(condition.type) ? { ...condition, ...stoppedPostingFields } : condition,
     ),
     ...conditionTypes
-      .filter((type) => statusOf(node, type) === undefined)
+      .filter((type) => conditionStatusOf(node, type) === undefined)
       .map((type) => ({ type, lastHeartbeatTime, ...neverPostedFields })),
   ];
-  if (statusOf(node, 'Ready') === 'True')
+  if (conditionStatusOf(node, 'Ready') === 'True')
     recordNodeEvent(context, node, 'NodeNotReady', 'status is now: NodeNotReady');
   await markPodsNotReady(context, pods, callContext);
   const timeMs = context.incidents.nowMs();
-  const updated = await context.client
+  const updatedNode = await context.client
     .for<Node>(nodeKind)
     .updateStatus({ ...node, status: { ...node.status, conditions } }, callContext);
   context.incidents.recordNotReady(node.metadata.name, timeMs, callContext);
-  return updated;
+  return updatedNode;
 }
 
 /** Marks the pods of a lost node as not ready, so that Services stop using them. */
@@ -166,7 +166,7 @@ async function markPodsNotReady(
   }
 }
 
-function statusOf(node: Node, type: string): string | undefined {
+function conditionStatusOf(node: Node, type: string): string | undefined {
   return node.status?.conditions?.find((condition) => condition.type === type)?.status;
 }
 
@@ -186,21 +186,21 @@ async function syncNode(
   callContext: CallContext,
 ): Promise<void> {
   const oldTaints = node.spec?.taints ?? [];
-  const isNotReady = (statusOf(node, 'Ready') ?? 'True') !== 'True';
+  const isNotReady = (conditionStatusOf(node, 'Ready') ?? 'True') !== 'True';
   const nodes = isNotReady ? context.informer<Node>(nodeKind).list() : [];
   // If no node is ready, the fault is probably in the control plane, so pending evictions are canceled too.
-  const hasReadyNode = nodes.some((other) => statusOf(other, 'Ready') === 'True');
-  const mayEvict = hasReadyNode && (oldTaints.some(isReadinessNoExecute) || rateLimiter.take(node, nodes));
-  if (isNotReady && !mayEvict) context.incidents.spared(node.metadata.name, { hasReadyNode });
-  const taints = taintsFor(node, mayEvict, timestamp(context.world.clock.nowMs()));
+  const hasReadyNode = nodes.some((other) => conditionStatusOf(other, 'Ready') === 'True');
+  const mayEvict = hasReadyNode && (oldTaints.some(isReadinessNoExecute) || rateLimiter.tryAcquire(node, nodes));
+  if (isNotReady && !mayEvict) context.incidents.recordEvictionDelay(node.metadata.name, { hasReadyNode });
+  const taints = computeTaints(node, mayEvict, timestamp(context.world.clock.nowMs()));
   const labels = betaLabelUpdatesOf(node);
   if (deepEqual(taints, oldTaints) && labels.length === 0) return;
   const { name, resourceVersion } = node.metadata;
   const patch = { metadata: { resourceVersion, labels: Object.fromEntries(labels) }, spec: { taints } };
   const timeMs = context.incidents.nowMs();
   await context.client.for<Node>(nodeKind).patch({ name }, 'merge', patch, callContext);
-  const isUnreachableNoExecute = (taint: Taint) => taint.key === unreachable && taint.effect === 'NoExecute';
+  const isUnreachableNoExecute = (taint: Taint) => taint.key === unreachableTaintKey && taint.effect === 'NoExecute';
   if (taints.some(isUnreachableNoExecute) && !oldTaints.some(isUnreachableNoExecute))
-    context.incidents.tainted(name, context.informer<Pod>(podKind).list(), timeMs, callContext);
-  if (!isNotReady && oldTaints.some(({ key }) => key === unreachable)) context.incidents.recordReady(name, timeMs);
+    context.incidents.recordTaint(name, context.informer<Pod>(podKind).list(), timeMs, callContext);
+  if (!isNotReady && oldTaints.some(({ key }) => key === unreachableTaintKey)) context.incidents.recordReady(name, timeMs);
 }

@@ -6,7 +6,7 @@ import { computeEvictionTime } from './taint-eviction.js';
 
 /** The default grace period of Kubernetes 1.32 and later. */
 const upstreamGracePeriod = '50 s (--node-monitor-grace-period)';
-const unreachable: Taint = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' };
+const unreachableTaint: Taint = { key: 'node.kubernetes.io/unreachable', effect: 'NoExecute' };
 
 /**
  * Records each action that the node lifecycle controller takes for a lost node as a step in the incident
@@ -44,7 +44,7 @@ export class NodeIncidentRecorder {
   recordLoss(node: string, reason: 'ended' | 'silent', callContext: CallContext): CallContext {
     const tracer = this.#tracer;
     if (tracer === undefined || this.#lossesByNode.has(node)) return this.withLossTrace(node, callContext);
-    const [subject, trace, hasExited] = [`node/${node}` as const, tracer.sampledRoot(), reason === 'ended'];
+    const [subject, trace, hasExited] = [`node/${node}` as const, tracer.newSampledContext(), reason === 'ended'];
     const span = tracer.adopt('node lost', 'internal', trace, undefined);
     span?.set('k8s.object', node);
     span?.end();
@@ -70,16 +70,16 @@ export class NodeIncidentRecorder {
 
   recordPodNotReady(pod: Pod, timeMs: number | undefined, { trace }: CallContext): void {
     const tolerations = (pod.spec?.tolerations ?? []).filter((toleration) =>
-      tolerates(toleration, unreachable),
+      tolerates(toleration, unreachableTaint),
     );
-    const stays =
+    const toleratesForever =
       tolerations.length > 0 && tolerations.every((toleration) => toleration.tolerationSeconds === undefined);
     this.#tracer?.recordStep({
       kind: 'pod.notReady',
       subject: podSubject(pod),
-      text: `marks pod ${keyOf(pod)} as not ready${stays ? '; it tolerates the lost node, and stays' : ''}`,
+      text: `marks pod ${keyOf(pod)} as not ready${toleratesForever ? '; it tolerates the lost node, and stays' : ''}`,
       causes: [{ kind: 'node.lost', subject: `node/${pod.spec?.nodeName}` }],
-      endsHere: stays ? true : undefined,
+      endsHere: toleratesForever ? true : undefined,
       timeMs,
       trace,
     });
@@ -93,7 +93,7 @@ export class NodeIncidentRecorder {
   }
 
   /** Records that the eviction rate limit delays the node's taint. */
-  spared(node: string, { hasReadyNode }: { readonly hasReadyNode: boolean }): void {
+  recordEvictionDelay(node: string, { hasReadyNode }: { readonly hasReadyNode: boolean }): void {
     const loss = this.#lossesByNode.get(node);
     // The informer may not show the taint yet that this controller has just written.
     if (loss === undefined || loss.isEvictionDelayed || (loss.isTainted && hasReadyNode)) return;
@@ -104,10 +104,10 @@ export class NodeIncidentRecorder {
     this.#tracer?.recordStep({ kind: 'node.spared', subject, text, causes: [{ kind: 'node.notReady', subject }] });
   }
 
-  tainted(node: string, pods: readonly Pod[], timeMs: number | undefined, { trace }: CallContext): void {
-    const toleratedMs = pods
+  recordTaint(node: string, pods: readonly Pod[], timeMs: number | undefined, { trace }: CallContext): void {
+    const tolerationTimesMs = pods
       .filter(({ metadata, spec }) => spec?.nodeName === node && metadata.deletionTimestamp === undefined)
-      .flatMap((pod) => computeEvictionTime(pod, [unreachable], () => 0) ?? []);
+      .flatMap((pod) => computeEvictionTime(pod, [unreachableTaint], () => 0) ?? []);
     const subject = `node/${node}` as const;
     const loss = this.#lossesByNode.get(node);
     if (loss !== undefined) loss.isTainted = true;
@@ -117,11 +117,11 @@ export class NodeIncidentRecorder {
     this.#tracer?.recordStep({
       kind: 'node.tainted',
       subject,
-      text: `taints ${node} with ${unreachable.key}:NoExecute`,
+      text: `taints ${node} with ${unreachableTaint.key}:NoExecute`,
       causes: [{ kind: wasDelayed ? 'node.spared' : 'node.notReady', subject }],
       wait: wasDelayed ? wait : undefined,
       untilMs:
-        timeMs === undefined || toleratedMs.length === 0 ? undefined : timeMs + Math.min(...toleratedMs),
+        timeMs === undefined || tolerationTimesMs.length === 0 ? undefined : timeMs + Math.min(...tolerationTimesMs),
       timeMs,
       trace,
     });
@@ -161,11 +161,11 @@ export class NodeIncidentRecorder {
   }
 
   #describeWait(reason: 'ended' | 'silent'): StepWait {
-    const { restartGraceMs, silenceMs } = this.#limits;
+    const { restartGraceMs, heartbeatTimeoutMs } = this.#limits;
     if (reason === 'silent')
       return {
         setting: '--node-monitor-grace-period-ms',
-        value: formatSeconds(silenceMs),
+        value: formatSeconds(heartbeatTimeoutMs),
         kubernetes: upstreamGracePeriod,
         since: 'the last heartbeat',
       };

@@ -4,7 +4,7 @@ import { timingsOf } from '@kubelab/world';
 import { ignoringNotFound } from '../../common/claim.js';
 import { isTrue } from '../../common/conditions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
-import { sweepTerminated } from './terminated-pods.js';
+import { sweepTerminatedPods } from './terminated-pods.js';
 
 /**
  * By setting this taint, an administrator confirms that nothing runs on the node anymore and nothing
@@ -49,7 +49,7 @@ export const podGarbageCollector: Controller = {
     return async (key, callContext) => {
       if (key === sweepKey) {
         for (const pod of podsByNode.get('').filter(isTerminatingWhilePending)) await failAndDelete(context, pod, false, callContext);
-        return sweepTerminated(context, callContext);
+        return sweepTerminatedPods(context, callContext);
       }
       const pod = pods.get(key);
       const isOrphan = pod !== undefined && (pod.spec?.nodeName ?? '') !== '' && nodeOf(pod) === undefined;

@@ -23,14 +23,14 @@ import { controllerOf } from '../../owners.js';
 export function computeEvictionTime(
   pod: Pod,
   taints: readonly Taint[],
-  seenMs: (taint: Taint) => number,
+  taintedSinceMs: (taint: Taint) => number,
 ): number | undefined {
   let evictionAtMs: number | undefined;
   for (const taint of taints) {
     const matchingToleration = pod.spec?.tolerations?.find((toleration) => tolerates(toleration, taint));
     if (matchingToleration === undefined) return 0;
     if (matchingToleration.tolerationSeconds === undefined) continue;
-    const toleratedUntilMs = seenMs(taint) + Math.max(0, matchingToleration.tolerationSeconds) * 1000;
+    const toleratedUntilMs = taintedSinceMs(taint) + Math.max(0, matchingToleration.tolerationSeconds) * 1000;
     evictionAtMs = Math.min(evictionAtMs ?? toleratedUntilMs, toleratedUntilMs);
   }
   return evictionAtMs;
@@ -83,12 +83,12 @@ export const taintEvictionController: Controller = {
       if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined;
       const nowMs = context.world.clock.nowMs();
       const nodeTaintTimes = firstSeenTimes.get(pod.spec?.nodeName ?? '');
-      const seenMs = ({ key: taintKey, timeAdded }: Taint) =>
+      const taintedSinceMs = ({ key: taintKey, timeAdded }: Taint) =>
         Math.max(
           scheduledAtMsOf(pod),
           timeAdded === undefined ? (nodeTaintTimes?.get(taintKey) ?? nowMs) : Date.parse(timeAdded),
         );
-      const evictionAtMs = computeEvictionTime(pod, taints, seenMs);
+      const evictionAtMs = computeEvictionTime(pod, taints, taintedSinceMs);
       if (evictionAtMs === undefined) cancelEviction(pod);
       else if (evictionAtMs > nowMs) {
         plannedEvictions.add(key);
@@ -105,8 +105,8 @@ export const taintEvictionController: Controller = {
 
 /** Returns when the pod was placed on the node. Its toleration time cannot start earlier. */
 function scheduledAtMsOf({ metadata, status }: Pod): number {
-  const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
-  return Date.parse(scheduled?.lastTransitionTime ?? metadata.creationTimestamp ?? '');
+  const scheduledCondition = status?.conditions?.find(({ type }) => type === 'PodScheduled');
+  return Date.parse(scheduledCondition?.lastTransitionTime ?? metadata.creationTimestamp ?? '');
 }
 
 function recordEvent(

@@ -13,7 +13,7 @@ const concurrentDeletionsMax = 16;
  * Returns the terminated pods beyond the limit, evicted ones first, then the oldest. A limit of 0 disables
  * the cleanup. Pure.
  */
-export function surplusPods(pods: readonly Pod[], threshold: number): Pod[] {
+export function findSurplusPods(pods: readonly Pod[], threshold: number): Pod[] {
   if (threshold <= 0) return [];
   const terminatedPods = pods.filter(({ status }) => status?.phase === 'Succeeded' || status?.phase === 'Failed');
   const isEvicted = ({ status }: Pod) => status?.phase === 'Failed' && status.reason === 'Evicted';
@@ -26,15 +26,15 @@ export function surplusPods(pods: readonly Pod[], threshold: number): Pod[] {
 /**
  * Deletes the terminated pods that exceed the threshold. The pod garbage collector calls this periodically.
  */
-export async function sweepTerminated(
+export async function sweepTerminatedPods(
   context: ControllerContext,
   callContext: CallContext,
 ): Promise<{ requeueAfterMs: number }> {
   const threshold = context.options.terminatedPodsMax ?? terminatedPodsMaxDefault;
-  const surplus = surplusPods(context.informer<Pod>(podKind).list(), threshold);
+  const podsToDelete = findSurplusPods(context.informer<Pod>(podKind).list(), threshold);
   const client = context.client.for<Pod>(podKind);
   const runWorker = async () => {
-    for (let pod = surplus.shift(); pod !== undefined; pod = surplus.shift()) {
+    for (let pod = podsToDelete.shift(); pod !== undefined; pod = podsToDelete.shift()) {
       const { namespace, name, uid } = pod.metadata;
       await ignoringNotFound(
         client.delete({ namespace, name }, { gracePeriodSeconds: 0, preconditions: { uid } }, callContext),

@@ -10,17 +10,17 @@ export interface ScalingHistory {
   /** The sizes that the metrics recommended. */
   recommendations: TimedReplicas[];
   /** The number of replicas that each recent scale-up added. */
-  ups: TimedReplicas[];
+  scaleUps: TimedReplicas[];
   /** The number of replicas that each recent scale-down removed. */
   scaleDowns: TimedReplicas[];
 }
 
-export const newHistory = (): ScalingHistory => ({ recommendations: [], ups: [], scaleDowns: [] });
+export const newHistory = (): ScalingHistory => ({ recommendations: [], scaleUps: [], scaleDowns: [] });
 
 const downStabilizationDefaultSeconds = 300;
 const periodMaxMs = 1_800_000;
 
-const upDefault: readonly HPAScalingPolicy[] = [
+const defaultScaleUpPolicies: readonly HPAScalingPolicy[] = [
   { type: 'Pods', value: 4, periodSeconds: 15 },
   { type: 'Percent', value: 100, periodSeconds: 15 },
 ];
@@ -29,7 +29,7 @@ const defaultScaleDownPolicies: readonly HPAScalingPolicy[] = [{ type: 'Percent'
 export interface ScalingDecision {
   readonly replicas: number;
   /** For the condition AbleToScale. */
-  readonly stabilized: readonly [reason: string, message: string] | undefined;
+  readonly stabilizationReason: readonly [reason: string, message: string] | undefined;
   /** For the condition ScalingLimited. Undefined if the recommended size was not limited. */
   readonly limitReason: readonly [reason: string, message: string] | undefined;
 }
@@ -46,26 +46,26 @@ export function decideReplicas(
   state: { readonly currentReplicas: number; readonly desiredReplicas: number; readonly nowMs: number },
 ): ScalingDecision {
   const { currentReplicas, desiredReplicas, nowMs } = state;
-  const up = spec.behavior?.scaleUp;
+  const scaleUpRules = spec.behavior?.scaleUp;
   const scaleDownRules = spec.behavior?.scaleDown;
-  const upWindowMs = (up?.stabilizationWindowSeconds ?? 0) * 1000;
+  const upWindowMs = (scaleUpRules?.stabilizationWindowSeconds ?? 0) * 1000;
   const downWindowMs = (scaleDownRules?.stabilizationWindowSeconds ?? downStabilizationDefaultSeconds) * 1000;
   history.recommendations = history.recommendations.filter(
     ({ atMs }) => nowMs - atMs < Math.max(upWindowMs, downWindowMs),
   );
-  const within = (windowMs: number) =>
+  const recommendationsWithin = (windowMs: number) =>
     history.recommendations
       .filter(({ atMs }) => nowMs - atMs < windowMs)
       .map((recommendation) => recommendation.replicas);
-  const lowestRecommendation = Math.min(desiredReplicas, ...within(upWindowMs));
-  const highestRecommendation = Math.max(desiredReplicas, ...within(downWindowMs));
+  const lowestRecommendation = Math.min(desiredReplicas, ...recommendationsWithin(upWindowMs));
+  const highestRecommendation = Math.max(desiredReplicas, ...recommendationsWithin(downWindowMs));
   history.recommendations.push({ atMs: nowMs, replicas: desiredReplicas });
   const hasNoBehavior = spec.behavior === undefined;
-  const stable = hasNoBehavior ? highestRecommendation : Math.min(Math.max(currentReplicas, lowestRecommendation), highestRecommendation);
-  const stabilized =
-    stable === desiredReplicas
+  const stabilizedReplicas = hasNoBehavior ? highestRecommendation : Math.min(Math.max(currentReplicas, lowestRecommendation), highestRecommendation);
+  const stabilizationReason =
+    stabilizedReplicas === desiredReplicas
       ? undefined
-      : desiredReplicas < stable
+      : desiredReplicas < stabilizedReplicas
         ? ([
             'ScaleDownStabilized',
             'recent recommendations were higher than current one, applying the highest recent recommendation',
@@ -75,10 +75,10 @@ export function decideReplicas(
             'recent recommendations were lower than current one, applying the lowest recent recommendation',
           ] as const);
   const minReplicas = spec.minReplicas ?? 1;
-  if (stable > currentReplicas) {
-    const policyMax = hasNoBehavior ? Math.max(2 * currentReplicas, 4) : upLimit(up, history, currentReplicas, nowMs);
+  if (stabilizedReplicas > currentReplicas) {
+    const policyMax = hasNoBehavior ? Math.max(2 * currentReplicas, 4) : computeScaleUpLimit(scaleUpRules, history, currentReplicas, nowMs);
     const limit = Math.min(policyMax, spec.maxReplicas);
-    if (stable <= limit) return { replicas: Math.max(stable, minReplicas), stabilized, limitReason: undefined };
+    if (stabilizedReplicas <= limit) return { replicas: Math.max(stabilizedReplicas, minReplicas), stabilizationReason, limitReason: undefined };
     const limitReason =
       policyMax < spec.maxReplicas
         ? ([
@@ -86,13 +86,13 @@ export function decideReplicas(
             'the desired replica count is increasing faster than the maximum scale rate',
           ] as const)
         : (['TooManyReplicas', 'the desired replica count is more than the maximum replica count'] as const);
-    return { replicas: Math.max(limit, Math.min(minReplicas, spec.maxReplicas)), stabilized, limitReason };
+    return { replicas: Math.max(limit, Math.min(minReplicas, spec.maxReplicas)), stabilizationReason, limitReason };
   }
-  if (stable < currentReplicas) {
+  if (stabilizedReplicas < currentReplicas) {
     const policyMin = computeScaleDownLimit(scaleDownRules, history, currentReplicas, nowMs);
     const limit = Math.max(policyMin, minReplicas);
-    if (stable >= limit)
-      return { replicas: Math.min(stable, spec.maxReplicas), stabilized, limitReason: undefined };
+    if (stabilizedReplicas >= limit)
+      return { replicas: Math.min(stabilizedReplicas, spec.maxReplicas), stabilizationReason, limitReason: undefined };
     const limitReason =
       policyMin > minReplicas
         ? ([
@@ -100,9 +100,9 @@ export function decideReplicas(
             'the desired replica count is decreasing faster than the maximum scale rate',
           ] as const)
         : (['TooFewReplicas', 'the desired replica count is less than the minimum replica count'] as const);
-    return { replicas: Math.min(limit, spec.maxReplicas), stabilized, limitReason };
+    return { replicas: Math.min(limit, spec.maxReplicas), stabilizationReason, limitReason };
   }
-  return { replicas: stable, stabilized, limitReason: undefined };
+  return { replicas: stabilizedReplicas, stabilizationReason, limitReason: undefined };
 }
 
 function sumRecentChanges(changes: readonly TimedReplicas[], periodSeconds: number, nowMs: number): number {
@@ -111,20 +111,20 @@ function sumRecentChanges(changes: readonly TimedReplicas[], periodSeconds: numb
     .reduce((sum, change) => sum + change.replicas, 0);
 }
 
-function upLimit(
+function computeScaleUpLimit(
   rules: HPAScalingRules | undefined,
   history: ScalingHistory,
   currentReplicas: number,
   nowMs: number,
 ): number {
-  const select = rules?.selectPolicy ?? 'Max';
-  if (select === 'Disabled') return currentReplicas;
-  const limits = (rules?.policies ?? upDefault).map(({ type, value, periodSeconds }) => {
-    const startOfPeriod =
-      currentReplicas - sumRecentChanges(history.ups, periodSeconds, nowMs) + sumRecentChanges(history.scaleDowns, periodSeconds, nowMs);
-    return type === 'Pods' ? startOfPeriod + value : Math.ceil(startOfPeriod * (1 + value / 100));
+  const selectPolicy = rules?.selectPolicy ?? 'Max';
+  if (selectPolicy === 'Disabled') return currentReplicas;
+  const limits = (rules?.policies ?? defaultScaleUpPolicies).map(({ type, value, periodSeconds }) => {
+    const periodStartReplicas =
+      currentReplicas - sumRecentChanges(history.scaleUps, periodSeconds, nowMs) + sumRecentChanges(history.scaleDowns, periodSeconds, nowMs);
+    return type === 'Pods' ? periodStartReplicas + value : Math.ceil(periodStartReplicas * (1 + value / 100));
   });
-  return Math.max(currentReplicas, select === 'Min' ? Math.min(...limits) : Math.max(...limits));
+  return Math.max(currentReplicas, selectPolicy === 'Min' ? Math.min(...limits) : Math.max(...limits));
 }
 
 function computeScaleDownLimit(
@@ -133,21 +133,21 @@ function computeScaleDownLimit(
   currentReplicas: number,
   nowMs: number,
 ): number {
-  const select = rules?.selectPolicy ?? 'Max';
-  if (select === 'Disabled') return currentReplicas;
+  const selectPolicy = rules?.selectPolicy ?? 'Max';
+  if (selectPolicy === 'Disabled') return currentReplicas;
   const limits = (rules?.policies ?? defaultScaleDownPolicies).map(({ type, value, periodSeconds }) => {
-    const startOfPeriod =
-      currentReplicas + sumRecentChanges(history.scaleDowns, periodSeconds, nowMs) - sumRecentChanges(history.ups, periodSeconds, nowMs);
-    return type === 'Pods' ? startOfPeriod - value : Math.floor(startOfPeriod * (1 - value / 100));
+    const periodStartReplicas =
+      currentReplicas + sumRecentChanges(history.scaleDowns, periodSeconds, nowMs) - sumRecentChanges(history.scaleUps, periodSeconds, nowMs);
+    return type === 'Pods' ? periodStartReplicas - value : Math.floor(periodStartReplicas * (1 - value / 100));
   });
-  return Math.min(currentReplicas, select === 'Min' ? Math.max(...limits) : Math.min(...limits));
+  return Math.min(currentReplicas, selectPolicy === 'Min' ? Math.max(...limits) : Math.min(...limits));
 }
 
 /** Records a change of size. Policies consider at most the last half hour. */
-export function recordScaleEvent(history: ScalingHistory, oldReplicas: number, to: number, nowMs: number): void {
+export function recordScaleEvent(history: ScalingHistory, oldReplicas: number, newReplicas: number, nowMs: number): void {
   const dropExpired = (changes: TimedReplicas[]) => changes.filter(({ atMs }) => nowMs - atMs < periodMaxMs);
-  history.ups = dropExpired(history.ups);
+  history.scaleUps = dropExpired(history.scaleUps);
   history.scaleDowns = dropExpired(history.scaleDowns);
-  if (to > oldReplicas) history.ups.push({ atMs: nowMs, replicas: to - oldReplicas });
-  if (to < oldReplicas) history.scaleDowns.push({ atMs: nowMs, replicas: oldReplicas - to });
+  if (newReplicas > oldReplicas) history.scaleUps.push({ atMs: nowMs, replicas: newReplicas - oldReplicas });
+  if (newReplicas < oldReplicas) history.scaleDowns.push({ atMs: nowMs, replicas: oldReplicas - newReplicas });
 }

@@ -29,7 +29,7 @@ export interface PodUsage {
 /** Reads one resource from a response of metrics.k8s.io. */
 export function readPodMetrics(list: unknown, resource: string): Map<string, PodUsage> {
   const items: unknown = isObject(list) ? list.items : undefined;
-  if (!Array.isArray(items)) throw new ApiError(unreadable);
+  if (!Array.isArray(items)) throw new ApiError(invalidResponseStatus);
   const usageByPod = new Map<string, PodUsage>();
   for (const item of items) {
     if (!isObject(item) || !isObject(item.metadata) || typeof item.metadata.name !== 'string') continue;
@@ -41,13 +41,13 @@ export function readPodMetrics(list: unknown, resource: string): Map<string, Pod
       if (typeof usage === 'string') byContainer[container.name] = quantityValue(usage);
     }
     const timestampMs = Date.parse(String(item.timestamp));
-    const window = /^(\d+(?:\.\d+)?)s$/.exec(String(item.window));
-    usageByPod.set(item.metadata.name, { byContainer, timestampMs, windowMs: Number(window?.[1] ?? 0) * 1000 });
+    const windowMatch = /^(\d+(?:\.\d+)?)s$/.exec(String(item.window));
+    usageByPod.set(item.metadata.name, { byContainer, timestampMs, windowMs: Number(windowMatch?.[1] ?? 0) * 1000 });
   }
   return usageByPod;
 }
 
-const unreadable = {
+const invalidResponseStatus = {
   kind: 'Status',
   apiVersion: 'v1',
   metadata: {},
@@ -103,7 +103,7 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
   if (groups.measuredPods.length === 0)
     return 'did not receive metrics for targeted pods (pods might be unready)';
   const { averageUtilization, averageValue } = source.target;
-  const used = sum(groups.measuredPods.map(({ metadata }) => usageOf(metadata.name) ?? 0));
+  const totalUsage = sum(groups.measuredPods.map(({ metadata }) => usageOf(metadata.name) ?? 0));
   const toMetricStatus = (current: object): MetricStatus => {
     if (spec.pods !== undefined) return { type: 'Pods', pods: { metric: spec.pods.metric, current } };
     return spec.type === 'Resource'
@@ -113,12 +113,12 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
           containerResource: { name: source.name, container: container ?? '', current },
         };
   };
-  const average = Math.floor(used / groups.measuredPods.length) / 1000;
+  const average = Math.floor(totalUsage / groups.measuredPods.length) / 1000;
   const averageText = source.name === 'memory' ? formatBytes(Math.floor(average)) : formatMilli(average);
   if (averageUtilization === undefined) {
     const target = toMilli(quantityValue(averageValue));
     const ratioOf = (total: number, pods: readonly Pod[]) => Math.floor(total / pods.length) / target;
-    const replicas = computeReplicas(input, groups, { used, ratioOf, assumedUsageOf: () => target });
+    const replicas = computeReplicas(input, groups, { totalUsage, ratioOf, assumedUsageOf: () => target });
     const metricName = spec.pods === undefined ? `${source.name} resource` : `pods metric ${spec.pods.metric.name}`;
     return { replicas, status: toMetricStatus({ averageValue: averageText }), metricName };
   }
@@ -127,10 +127,10 @@ export function proposeReplicas(input: ScalingInput): Proposal | string {
   const requestMilliOf = (pod: Pod): number => toMilli(requestOf(pod, source.name, container));
   const percentOf = (total: number, pods: readonly Pod[]) =>
     Math.floor((total * 100) / sum(pods.map(requestMilliOf)));
-  const utilization = percentOf(used, groups.measuredPods);
+  const utilization = percentOf(totalUsage, groups.measuredPods);
   if (!Number.isFinite(utilization)) return 'no metrics returned matched known pods';
   const replicas = computeReplicas(input, groups, {
-    used,
+    totalUsage,
     ratioOf: (total, pods) => percentOf(total, pods) / averageUtilization,
     assumedUsageOf: (pod) => (requestMilliOf(pod) * Math.max(100, averageUtilization)) / 100,
   });
@@ -147,7 +147,7 @@ function sourceOf({ type, resource, containerResource, pods }: MetricSpec) {
 
 interface PodGroups {
   readonly measuredPods: readonly Pod[];
-  readonly unready: readonly Pod[];
+  readonly unreadyPods: readonly Pod[];
   readonly podsWithoutMetrics: readonly Pod[];
 }
 
@@ -161,17 +161,17 @@ function groupPods(
   usageOf: (name: string) => number | undefined,
 ): PodGroups {
   const measuredPods: Pod[] = [];
-  const unready: Pod[] = [];
+  const unreadyPods: Pod[] = [];
   const podsWithoutMetrics: Pod[] = [];
   for (const pod of pods) {
     const { name, deletionTimestamp } = pod.metadata;
     if (deletionTimestamp !== undefined || pod.status?.phase === 'Failed') continue;
-    if (pod.status?.phase === 'Pending') unready.push(pod);
+    if (pod.status?.phase === 'Pending') unreadyPods.push(pod);
     else if (usageOf(name) === undefined) podsWithoutMetrics.push(pod);
-    else if (resource === 'cpu' && isWarmingUp(pod, usage.get(name), nowMs)) unready.push(pod);
+    else if (resource === 'cpu' && isWarmingUp(pod, usage.get(name), nowMs)) unreadyPods.push(pod);
     else measuredPods.push(pod);
   }
-  return { measuredPods, unready, podsWithoutMetrics };
+  return { measuredPods, unreadyPods, podsWithoutMetrics };
 }
 
 function isWarmingUp(pod: Pod, usage: PodUsage | undefined, nowMs: number): boolean {
@@ -196,8 +196,8 @@ function longRunningContainers({ spec }: Pod, name: string | undefined): Contain
 }
 
 function requestOf(pod: Pod, resource: string, container: string | undefined): number {
-  const whole = podRequestOf(pod, resource, container);
-  if (whole !== undefined) return quantityValue(whole);
+  const podLevelRequest = podRequestOf(pod, resource, container);
+  if (podLevelRequest !== undefined) return quantityValue(podLevelRequest);
   return sum(
     longRunningContainers(pod, container).map(({ resources }) =>
       quantityValue(resources?.requests?.[resource]),
@@ -218,9 +218,9 @@ function describeMissingRequest(
   for (const pod of pods) {
     if (podRequestOf(pod, resource, container) !== undefined) continue;
     const containers = longRunningContainers(pod, container);
-    const withoutResource = containers.find(({ resources }) => resources?.requests?.[resource] === undefined);
-    if (withoutResource !== undefined)
-      return `missing request for ${resource} in container ${withoutResource.name} of Pod ${pod.metadata.name}`;
+    const containerWithoutRequest = containers.find(({ resources }) => resources?.requests?.[resource] === undefined);
+    if (containerWithoutRequest !== undefined)
+      return `missing request for ${resource} in container ${containerWithoutRequest.name} of Pod ${pod.metadata.name}`;
   }
   return undefined;
 }
@@ -228,7 +228,7 @@ function describeMissingRequest(
 /** Amounts are in thousandths. */
 interface Load {
   /** The usage of all measured pods. */
-  readonly used: number;
+  readonly totalUsage: number;
   /** Returns the ratio to the target if these pods have this usage together. */
   readonly ratioOf: (total: number, pods: readonly Pod[]) => number;
   /** The usage that is assumed for a pod without metrics when scaling down. */
@@ -241,14 +241,14 @@ interface Load {
  */
 function computeReplicas(
   { currentReplicas, tolerance }: ScalingInput,
-  { measuredPods, podsWithoutMetrics, unready }: PodGroups,
-  { used, ratioOf, assumedUsageOf }: Load,
+  { measuredPods, podsWithoutMetrics, unreadyPods }: PodGroups,
+  { totalUsage, ratioOf, assumedUsageOf }: Load,
 ): number {
-  const ratio = ratioOf(used, measuredPods);
-  const countedPods = [...measuredPods, ...(ratio === 1 ? [] : podsWithoutMetrics), ...(ratio > 1 ? unready : [])];
+  const ratio = ratioOf(totalUsage, measuredPods);
+  const countedPods = [...measuredPods, ...(ratio === 1 ? [] : podsWithoutMetrics), ...(ratio > 1 ? unreadyPods : [])];
   if (countedPods.length === measuredPods.length)
     return isWithinTolerance(ratio, tolerance) ? currentReplicas : Math.ceil(ratio * measuredPods.length);
-  const conservativeRatio = ratioOf(ratio < 1 ? used + sum(podsWithoutMetrics.map(assumedUsageOf)) : used, countedPods);
+  const conservativeRatio = ratioOf(ratio < 1 ? totalUsage + sum(podsWithoutMetrics.map(assumedUsageOf)) : totalUsage, countedPods);
   if (
     isWithinTolerance(conservativeRatio, tolerance) ||
     (ratio < 1 && conservativeRatio > 1) ||

@@ -105,7 +105,7 @@ async function proposeByCustomMetric(
     if (object !== undefined) {
       const { metric, describedObject, target } = object;
       const path = `${objectPath(reader, describedObject)}/${encodeURIComponent(metric.name)}`;
-      const [metricValue] = await readMetric(reader, 'custom', path, { metricLabelSelector: selectorOf(metric) });
+      const [metricValue] = await readMetric(reader, 'custom', path, { metricLabelSelector: selectorTextOf(metric) });
       const { replicas, current } = replicasForTotal(input, target, metricValue?.value ?? 0);
       const status = { type: 'Object', object: { metric, describedObject, current } };
       const metricName =
@@ -117,7 +117,7 @@ async function proposeByCustomMetric(
     if (external !== undefined) {
       const { metric, target } = external;
       const path = `namespaces/${namespace}/${encodeURIComponent(metric.name)}`;
-      const metricValues = await readMetric(reader, 'external', path, { labelSelector: selectorOf(metric) });
+      const metricValues = await readMetric(reader, 'external', path, { labelSelector: selectorTextOf(metric) });
       const total = metricValues.reduce((sum, { value }) => sum + value, 0);
       const { replicas, current } = replicasForTotal(input, target, total);
       const status = { type: 'External', external: { metric, current } };
@@ -126,7 +126,7 @@ async function proposeByCustomMetric(
     return `unknown metric source type ${JSON.stringify(input.spec.type)}`;
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
-    return `unable to get ${subjectOf(input.spec, namespace)}${error.message}`;
+    return `unable to get ${describeMetric(input.spec, namespace)}${error.message}`;
   }
 }
 
@@ -134,7 +134,7 @@ const describeExternalMetric = ({ name, selector }: MetricIdentifier): string =>
   `external metric ${name}(${formatGoSelector(selector)})`;
 
 /** Describes a metric for an "unable to get" error, in Kubernetes' wording. */
-function subjectOf({ pods, object, external }: MetricSpec, namespace: string): string {
+function describeMetric({ pods, object, external }: MetricSpec, namespace: string): string {
   if (external !== undefined)
     return `external metric ${namespace}/${external.metric.name}/${formatGoSelector(external.metric.selector)}: `;
   const metricText = `metric ${(pods ?? object)?.metric.name}: `;
@@ -151,7 +151,7 @@ async function proposeByPodsMetric(
   const path = `namespaces/${reader.namespace}/pods/*/${encodeURIComponent(metric.name)}`;
   const metricValues = await readMetric(reader, 'custom', path, {
     labelSelector: input.podSelector,
-    metricLabelSelector: selectorOf(metric),
+    metricLabelSelector: selectorTextOf(metric),
   });
   const usage = new Map(
     metricValues.map(({ name, value }): [string, PodUsage] => [
@@ -199,7 +199,7 @@ function objectPath(
   return `${kind.namespaced ? `namespaces/${namespace}/` : ''}${groupResourceOf(kind)}/${name}`;
 }
 
-const selectorOf = ({ selector }: MetricIdentifier): string =>
+const selectorTextOf = ({ selector }: MetricIdentifier): string =>
   selector === undefined ? '' : labelSelectorText(selector);
 
 /** Reads the values of a metric in the preferred version of the API. Throws ApiError if there are none. */

@@ -28,13 +28,13 @@ type Autoscaler = HorizontalPodAutoscaler;
 type Spec = NonNullable<Autoscaler['spec']>;
 type Selectors = Map<string, Requirement[]>;
 
-interface Size {
+interface DesiredScale {
   readonly replicas: number;
   readonly reason: string;
 }
 
 const readyForScaleReason = ['ReadyForNewScale', 'recommended size matches current size'] as const;
-const withinRange = ['DesiredWithinRange', 'the desired count is within the acceptable range'] as const;
+const withinRangeReason = ['DesiredWithinRange', 'the desired count is within the acceptable range'] as const;
 
 /** Scales workloads by their resource usage (metrics.k8s.io) or other metrics, every 15 s. */
 export const autoscalerController: Controller = {
@@ -103,8 +103,8 @@ class Reconciliation {
       const { recommendations } = this.#history;
       if (recommendations.length === 0)
         recommendations.push({ atMs: this.#nowMs, replicas: target.replicas });
-      const size = this.#sizeByBounds(spec, target) ?? (await this.#sizeByMetrics(spec, target, selectors));
-      if (size !== undefined) await this.#scale(target, size);
+      const desiredScale = this.#decideByBounds(spec, target) ?? (await this.#decideByMetrics(spec, target, selectors));
+      if (desiredScale !== undefined) await this.#scale(target, desiredScale);
     }
     await this.#writeStatus();
   }
@@ -118,10 +118,10 @@ class Reconciliation {
 
   async #readTarget({ scaleTargetRef }: Spec): Promise<ScaleTarget | undefined> {
     const { namespace } = this.#autoscaler.metadata;
-    const task = "to get the target's current scale";
+    const actionText = "to get the target's current scale";
     try {
       const target = await getScale(this.#context, { namespace, ...scaleTargetRef }, this.#callContext);
-      this.#setCondition('AbleToScale', 'True', 'SucceededGetScale', `the HPA controller was able ${task}`);
+      this.#setCondition('AbleToScale', 'True', 'SucceededGetScale', `the HPA controller was able ${actionText}`);
       return target;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -130,13 +130,13 @@ class Reconciliation {
         'AbleToScale',
         'False',
         'FailedGetScale',
-        `the HPA controller was unable ${task}: ${error.message}`,
+        `the HPA controller was unable ${actionText}: ${error.message}`,
       );
       return undefined;
     }
   }
 
-  #sizeByBounds({ minReplicas = 1, maxReplicas }: Spec, { replicas }: ScaleTarget): Size | undefined {
+  #decideByBounds({ minReplicas = 1, maxReplicas }: Spec, { replicas }: ScaleTarget): DesiredScale | undefined {
     // A workload that another client has scaled to zero is paused (KEP-2021).
     const mayScaleFromZero = hasFeature(this.#context.world, 'HPAScaleToZero')
       ? this.#isScaledToZero
@@ -153,7 +153,7 @@ class Reconciliation {
     return undefined;
   }
 
-  async #sizeByMetrics(spec: Spec, target: ScaleTarget, selectors: Selectors): Promise<Size | undefined> {
+  async #decideByMetrics(spec: Spec, target: ScaleTarget, selectors: Selectors): Promise<DesiredScale | undefined> {
     const pods = this.#selectPods(target, selectors);
     const highestProposal = typeof pods === 'string' ? pods : await this.#findHighestProposal(spec, target, pods);
     if (typeof highestProposal === 'string') {
@@ -167,16 +167,16 @@ class Reconciliation {
       `the HPA was able to successfully calculate a replica count from ${highestProposal.metricName}`,
     );
     const currentReplicas = target.replicas;
-    const { replicas, stabilized, limitReason } = decideReplicas(spec, this.#history, {
+    const { replicas, stabilizationReason, limitReason } = decideReplicas(spec, this.#history, {
       currentReplicas,
       desiredReplicas: highestProposal.replicas,
       nowMs: this.#nowMs,
     });
-    this.#setCondition('AbleToScale', 'True', ...(stabilized ?? readyForScaleReason));
+    this.#setCondition('AbleToScale', 'True', ...(stabilizationReason ?? readyForScaleReason));
     this.#setCondition(
       'ScalingLimited',
       limitReason === undefined ? 'False' : 'True',
-      ...(limitReason ?? withinRange),
+      ...(limitReason ?? withinRangeReason),
     );
     return {
       replicas,
@@ -260,14 +260,14 @@ class Reconciliation {
       firstFailure.reason,
       `the HPA was unable to compute the replica count: ${firstFailure.message}`,
     );
-    const share = `${failures.length} invalid out of ${metrics.length}`;
-    return `invalid metrics (${share}), first error is: ${failurePrefixOf(firstFailure.spec)}${firstFailure.message}`;
+    const invalidCountText = `${failures.length} invalid out of ${metrics.length}`;
+    return `invalid metrics (${invalidCountText}), first error is: ${failurePrefixOf(firstFailure.spec)}${firstFailure.message}`;
   }
 
-  async #scale(target: ScaleTarget, { replicas, reason }: Size): Promise<void> {
+  async #scale(target: ScaleTarget, { replicas, reason }: DesiredScale): Promise<void> {
     if (replicas !== target.replicas) {
       const rescaleMessage = `New size: ${replicas}; reason: ${reason}`;
-      const task = 'to update the target scale';
+      const actionText = 'to update the target scale';
       if (replicas === 0) {
         // Store the condition first. If it were lost in a crash, the workload would stay at zero permanently.
         this.#setScaledToZero(true);
@@ -287,7 +287,7 @@ class Reconciliation {
           'AbleToScale',
           'False',
           'FailedUpdateScale',
-          `the HPA controller was unable ${task}: ${error.message}`,
+          `the HPA controller was unable ${actionText}: ${error.message}`,
         );
         return;
       }
@@ -297,7 +297,7 @@ class Reconciliation {
         'AbleToScale',
         'True',
         'SucceededRescale',
-        `the HPA controller was able ${task} to ${replicas}`,
+        `the HPA controller was able ${actionText} to ${replicas}`,
       );
       this.#recordEvent('Normal', 'SuccessfulRescale', rescaleMessage);
       this.#status.lastScaleTime = timestamp(this.#nowMs);

@@ -20,7 +20,7 @@ import { controllerOf } from '../../owners.js';
 import { isReady } from '../../pods.js';
 import { formatGoSelector } from './go-selector.js';
 import { getScale, hasScale, kindOfReference, groupResourceOf } from './scale-target.js';
-import { resetStaleDisruption, staleAtMs } from './stale-disruption.js';
+import { resetStaleDisruption, disruptionExpiryMsOf } from './stale-disruption.js';
 
 /** A granted eviction counts for this long, unless the pod's deletion is seen earlier. */
 const deletionTimeoutMs = 120_000;
@@ -48,7 +48,7 @@ export const disruptionController: Controller = {
     context.informer<Pod>(podKind).addHandlers({
       changed: (pod, old, trace) => {
         enqueueBudgets(pod, trace);
-        if (staleAtMs(pod) !== undefined) queue.add(podPrefix + keyOf(pod));
+        if (disruptionExpiryMsOf(pod) !== undefined) queue.add(podPrefix + keyOf(pod));
         if (old !== undefined && !deepEqual(old.metadata.labels, pod.metadata.labels))
           enqueueBudgets(old, trace);
       },
@@ -81,7 +81,7 @@ async function reconcile(
     .filter((pod) => selects(budget, pod));
   const nowMs = context.world.clock.nowMs();
   const expected = await computeExpectedCounts(context, budget, pods, callContext);
-  const disruptedPods = stillDisrupted(budget, pods, nowMs);
+  const disruptedPods = findDisruptedPods(budget, pods, nowMs);
   const status =
     typeof expected === 'string'
       ? buildFailedStatus(budget, expected, nowMs)
@@ -123,7 +123,7 @@ function recordProblems(
 }
 
 /** Returns the pods whose eviction was granted recently, but whose deletion has not begun. */
-function stillDisrupted(budget: Budget, pods: readonly Pod[], nowMs: number): Record<string, string> {
+function findDisruptedPods(budget: Budget, pods: readonly Pod[], nowMs: number): Record<string, string> {
   const livePodNames = new Set(
     pods.filter((pod) => pod.metadata.deletionTimestamp === undefined).map((pod) => pod.metadata.name),
   );
@@ -161,7 +161,7 @@ async function computeExpectedCounts(
   if (maxUnavailable === undefined && minAvailable === undefined)
     return { expectedPods: 0, desiredHealthy: 0 };
   if (hasAbsoluteMinimum(budget)) return { expectedPods: pods.length, desiredHealthy: Number(minAvailable) };
-  const expected = await scaleOfOwners(context, pods, callContext);
+  const expected = await sumOwnerScales(context, pods, callContext);
   if (typeof expected === 'string') return expected;
   if (maxUnavailable !== undefined) {
     const unavailableMax = resolvePercent(maxUnavailable, expected, Math.ceil);
@@ -174,7 +174,7 @@ async function computeExpectedCounts(
  * Returns the total scale of the pods' controllers. Pods without a controller
  * do not count (getExpectedScale).
  */
-async function scaleOfOwners(
+async function sumOwnerScales(
   context: ControllerContext,
   pods: readonly Pod[],
   callContext: CallContext,
@@ -192,12 +192,12 @@ async function scaleOfOwners(
     const setOwner = replicaSet && controllerOf(replicaSet);
     // Use the Deployment instead of its ReplicaSet, because a Deployment has several ReplicaSets during a
     // rollout.
-    const top = setOwner?.kind === 'Deployment' ? setOwner : owner;
-    const ownerScale = await ignoringNotFound(getScale(context, { namespace, ...top }, callContext));
-    if (ownerScale?.scale.metadata.uid !== top.uid) return `found no controllers for pod "${pod.metadata.name}"`;
+    const topOwner = setOwner?.kind === 'Deployment' ? setOwner : owner;
+    const ownerScale = await ignoringNotFound(getScale(context, { namespace, ...topOwner }, callContext));
+    if (ownerScale?.scale.metadata.uid !== topOwner.uid) return `found no controllers for pod "${pod.metadata.name}"`;
     // Marks the direct owner as visited. Only the top-level owner contributes its scale.
     scalesByOwner.set(owner.uid, 0);
-    scalesByOwner.set(top.uid, ownerScale.replicas);
+    scalesByOwner.set(topOwner.uid, ownerScale.replicas);
   }
   return [...scalesByOwner.values()].reduce((sum, count) => sum + count, 0);
 }

@@ -42,7 +42,7 @@ export async function getScale(
   if (kind === undefined)
     throw apiError('NotFound', `no matches for kind "${target.kind}" in group "${groupOf(target)}"`);
   const scale = await context.client.readScale(kind, target.namespace, target.name, callContext);
-  return { kind, scale, replicas: scale.spec?.replicas ?? 0, selector: selectorOf(scale) };
+  return { kind, scale, replicas: scale.spec?.replicas ?? 0, selector: parseScaleSelector(scale) };
 }
 
 /** Returns undefined if the kind is unknown. */
@@ -56,7 +56,7 @@ export function kindOfReference(context: ControllerContext, reference: Reference
   );
 }
 
-function selectorOf(scale: Scale): Requirement[] | undefined {
+function parseScaleSelector(scale: Scale): Requirement[] | undefined {
   const text = scale.status?.selector ?? '';
   if (text === '') return undefined;
   try {

@@ -3,15 +3,15 @@ import type { CallContext, ReconcileResult } from '@kubelab/client';
 import type { ControllerContext } from '../../controller.js';
 import { isActive } from '../../pods.js';
 
-const type = 'DisruptionTarget';
+const conditionType = 'DisruptionTarget';
 /**
  * If a pod is not deleted within this time of getting the DisruptionTarget condition, the disruption was
  * abandoned and the condition is stale.
  */
 const staleAfterMs = 120_000;
 
-export function staleAtMs(pod: Pod): number | undefined {
-  const condition = pod.status?.conditions?.find((candidate) => candidate.type === type);
+export function disruptionExpiryMsOf(pod: Pod): number | undefined {
+  const condition = pod.status?.conditions?.find((candidate) => candidate.type === conditionType);
   // Keep a condition that the kubelet has set, because the kubelet terminates pods without deleting them.
   if (condition?.status !== 'True' || condition.reason === 'TerminationByKubelet' || !isActive(pod))
     return undefined;
@@ -28,18 +28,18 @@ export async function resetStaleDisruption(
   callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
   const pod = context.informer<Pod>(podKind).get(key);
-  const expiresAtMs = pod && staleAtMs(pod);
+  const expiresAtMs = pod && disruptionExpiryMsOf(pod);
   if (pod === undefined || expiresAtMs === undefined) return undefined;
   const nowMs = context.world.clock.nowMs();
   if (expiresAtMs > nowMs) return { requeueAfterMs: expiresAtMs - nowMs };
   const resetCondition = {
-    type,
+    type: conditionType,
     status: 'False',
     observedGeneration: pod.metadata.generation ?? 0,
     lastTransitionTime: timestamp(nowMs),
   };
   const conditions = (pod.status?.conditions ?? []).map((condition) =>
-    condition.type === type ? resetCondition : condition,
+    condition.type === conditionType ? resetCondition : condition,
   );
   await context.client
     .for<Pod>(podKind)

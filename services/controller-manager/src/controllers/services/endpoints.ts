@@ -52,7 +52,7 @@ export function watchServices(context: ControllerContext, queue: WorkQueue): voi
 }
 
 function affectsEndpoints(pod: Pod, old: Pod): boolean {
-  const view = (version: Pod) => [
+  const relevantFieldsOf = (version: Pod) => [
     version.metadata.labels,
     version.metadata.deletionTimestamp,
     version.status?.podIP,
@@ -61,7 +61,7 @@ function affectsEndpoints(pod: Pod, old: Pod): boolean {
     version.status?.phase,
     version.spec?.nodeName,
   ];
-  return !deepEqual(view(pod), view(old));
+  return !deepEqual(relevantFieldsOf(pod), relevantFieldsOf(old));
 }
 
 function selects(service: Service, pod: Pod): boolean {
@@ -81,7 +81,7 @@ export function hasManagedEndpoints({ spec }: Service): boolean {
   return Object.keys(spec?.selector ?? {}).length > 0 && spec?.type !== 'ExternalName';
 }
 
-export function selectedPods(context: ControllerContext, service: Service): Pod[] {
+export function listSelectedPods(context: ControllerContext, service: Service): Pod[] {
   return context
     .informer<Pod>(podKind)
     .inNamespace(service.metadata.namespace)
@@ -111,7 +111,7 @@ export function serviceFamilies({ spec }: Service): readonly IpFamily[] {
  * Resolves a port for a pod, because each pod may define a named port differently. Returns
  * undefined if the pod has no such port.
  */
-function targetPort(port: ServicePort, pod: Pod): number | undefined {
+function resolveTargetPort(port: ServicePort, pod: Pod): number | undefined {
   const target = port.targetPort ?? port.port;
   if (typeof target === 'number') return target;
   const { containers = [], initContainers = [] } = pod.spec ?? {};
@@ -142,7 +142,7 @@ export function groupByPorts(
   const groups = new Map<string, { ports: ResolvedPort[]; pods: Pod[] }>();
   for (const pod of pods) {
     const ports = (service.spec?.ports ?? []).flatMap((port): ResolvedPort[] => {
-      const portNumber = targetPort(port, pod);
+      const portNumber = resolveTargetPort(port, pod);
       return portNumber === undefined
         ? []
         : [{ name: port.name ?? '', port: portNumber, protocol: port.protocol ?? 'TCP', ...appProtocolOf(port) }];
@@ -161,7 +161,7 @@ export function hostnameFieldOf(service: Service, pod: Pod): { hostname?: string
   return hostname !== '' && subdomain === service.metadata.name ? { hostname } : {};
 }
 
-export function targetRef(pod: Pod) {
+export function targetRefOf(pod: Pod) {
   const { name, namespace, uid } = pod.metadata;
   return { kind: 'Pod', name, namespace: namespace ?? '', uid: uid ?? '' };
 }
@@ -216,9 +216,9 @@ async function reconcileEndpoints(
     return undefined;
   }
   if (!hasManagedEndpoints(service)) return undefined;
-  const selected = selectedPods(context, service);
-  const triggerTime = triggerTimes.computeTriggerTime(service, selected);
-  const { subsets, isTruncated } = subsetsOf(service, selected);
+  const matchingPods = listSelectedPods(context, service);
+  const triggerTime = triggerTimes.computeTriggerTime(service, matchingPods);
+  const { subsets, isTruncated } = buildSubsets(service, matchingPods);
   const headlessValue = service.spec?.clusterIP === 'None' ? '' : undefined;
   const labels = definedEntries({
     ...service.metadata.labels,
@@ -228,8 +228,8 @@ async function reconcileEndpoints(
   const overCapacityValue = isTruncated ? 'truncated' : undefined;
   // As in Kubernetes, the headless label alone causes no write.
   const storedLabels = definedEntries({ ...existingEndpoints?.metadata.labels, [headlessLabel]: headlessValue });
-  const stored = [existingEndpoints?.subsets ?? [], storedLabels, existingEndpoints?.metadata.annotations?.[overCapacityAnnotation]];
-  if (deepEqual(stored, [subsets, labels, overCapacityValue])) return undefined;
+  const storedState = [existingEndpoints?.subsets ?? [], storedLabels, existingEndpoints?.metadata.annotations?.[overCapacityAnnotation]];
+  if (deepEqual(storedState, [subsets, labels, overCapacityValue])) return undefined;
   const annotations = definedEntries({
     ...existingEndpoints?.metadata.annotations,
     [overCapacityAnnotation]: overCapacityValue,
@@ -261,26 +261,26 @@ export function needsUserAction(error: unknown): error is ApiError {
   return error instanceof ApiError && [400, 403, 422].includes(error.code) && !isNamespaceTerminating(error);
 }
 
-function subsetsOf(service: Service, selected: readonly Pod[]) {
+function buildSubsets(service: Service, matchingPods: readonly Pod[]) {
   // Endpoints have only the first family of a Service. Its EndpointSlices have both.
   const [family = 'IPv4'] = serviceFamilies(service);
   const publishesNotReady = service.spec?.publishNotReadyAddresses === true;
-  const serves = (pod: Pod) => publishesNotReady || isReady(pod);
-  const backendPods = selected
+  const countsAsReady = (pod: Pod) => publishesNotReady || isReady(pod);
+  const backendPods = matchingPods
     .filter(
       (pod) => isBackend(pod, family) && (publishesNotReady || pod.metadata.deletionTimestamp === undefined),
     )
-    .sort((a, b) => Number(serves(b)) - Number(serves(a)));
+    .sort((a, b) => Number(countsAsReady(b)) - Number(countsAsReady(a)));
   const addressOf = (pod: Pod): EndpointAddress => ({
     ip: podAddressOf(pod, family) ?? '',
     ...hostnameFieldOf(service, pod),
     ...(pod.spec?.nodeName === undefined ? {} : { nodeName: pod.spec.nodeName }),
-    targetRef: targetRef(pod),
+    targetRef: targetRefOf(pod),
   });
   const addressesOf = (pods: readonly Pod[]) => pods.map(addressOf).sort((a, b) => (a.ip < b.ip ? -1 : 1));
   const subsets = groupByPods(service, backendPods.slice(0, addressesMax)).map(({ ports, pods }): EndpointSubset => {
-    const addresses = addressesOf(pods.filter(serves));
-    const notReadyAddresses = addressesOf(pods.filter((pod) => !serves(pod)));
+    const addresses = addressesOf(pods.filter(countsAsReady));
+    const notReadyAddresses = addressesOf(pods.filter((pod) => !countsAsReady(pod)));
     return {
       ...(addresses.length === 0 ? {} : { addresses }),
       ...(notReadyAddresses.length === 0 ? {} : { notReadyAddresses }),

@@ -17,9 +17,9 @@ import {
   hostnameFieldOf,
   isBackend,
   needsUserAction,
-  selectedPods,
+  listSelectedPods,
   serviceFamilies,
-  targetRef,
+  targetRefOf,
   watchServices,
 } from './endpoints.js';
 import { headlessLabel } from './marks.js';
@@ -61,8 +61,8 @@ export const endpointSliceController: Controller = {
         return undefined;
       }
       if (!hasManagedEndpoints(service)) return undefined;
-      const selected = selectedPods(context, service);
-      const pods = withoutOrphanedPods(context, service, selected);
+      const matchingPods = listSelectedPods(context, service);
+      const pods = withoutOrphanedPods(context, service, matchingPods);
       const groups = buildEndpointGroups(context, service, pods, hintEvents);
       const labels = {
         ...service.metadata.labels,
@@ -70,17 +70,17 @@ export const endpointSliceController: Controller = {
       };
       try {
         await writer.write(
-          { owner: service, groups, labels, triggerTime: triggerTimes.computeTriggerTime(service, selected) },
+          { owner: service, groups, labels, triggerTime: triggerTimes.computeTriggerTime(service, matchingPods) },
           callContext,
         );
       } catch (error) {
         const [slice] = writer.slicesOf(key);
         const action = slice === undefined ? 'create' : `update ${slice.metadata.name}`;
         if (needsUserAction(error))
-          warn(context, service, [`failed to ${action} EndpointSlice for Service ${key}: ${error.message}`]);
+          recordUpdateFailure(context, service, [`failed to ${action} EndpointSlice for Service ${key}: ${error.message}`]);
         throw error;
       }
-      return pods.length < selected.length ? { requeueAfterMs: missingNodeRetryMs } : undefined;
+      return pods.length < matchingPods.length ? { requeueAfterMs: missingNodeRetryMs } : undefined;
     };
   },
 };
@@ -99,7 +99,7 @@ function watchTopology(context: ControllerContext, enqueue: (key: string) => voi
   });
 }
 
-function warn({ events }: ControllerContext, service: Service, errors: readonly string[]): void {
+function recordUpdateFailure({ events }: ControllerContext, service: Service, errors: readonly string[]): void {
   const errorText = errors.length === 1 ? errors[0] : `[${errors.join(', ')}]`;
   const message = `Error updating Endpoint Slices for Service ${keyOf(service)}: ${errorText}`;
   events.record(service, { type: 'Warning', reason: 'FailedToUpdateEndpointSlices', message });
@@ -124,7 +124,7 @@ function withoutOrphanedPods(
       ({ metadata, spec }) => `skipping Pod ${metadata.name} for ${title}: Node ${spec?.nodeName} Not Found`,
     );
   if (errors.length === 0) return pods;
-  warn(context, service, errors);
+  recordUpdateFailure(context, service, errors);
   return pods.filter((pod) => !isOrphaned(pod));
 }
 
@@ -168,6 +168,6 @@ function buildEndpoint(context: ControllerContext, service: Service, pod: Pod, a
     ...hostnameFieldOf(service, pod),
     ...(nodeName === undefined ? {} : { nodeName }),
     ...(zone === undefined ? {} : { zone }),
-    targetRef: targetRef(pod),
+    targetRef: targetRefOf(pod),
   };
 }

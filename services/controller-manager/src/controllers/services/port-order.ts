@@ -16,10 +16,10 @@ const goFieldFormatters = {
  */
 export function sortPortsByHash<T extends Port>(kind: keyof typeof goFieldFormatters, ports: readonly T[]): T[] {
   if (ports.length < 2) return [...ports];
-  const textOf = (port: T) =>
+  const formatLikeGo = (port: T) =>
     `(v1.EndpointPort){${goFieldFormatters[kind](port)} AppProtocol:(*string)${port.appProtocol ?? '<nil>'}}`;
   return ports
-    .map((port) => ({ port, hash: bytesToHex(md5(utf8ToBytes(textOf(port)))) }))
+    .map((port) => ({ port, hash: bytesToHex(md5(utf8ToBytes(formatLikeGo(port)))) }))
     .sort((a, b) => (a.hash < b.hash ? -1 : 1))
     .map(({ port }) => port);
 }

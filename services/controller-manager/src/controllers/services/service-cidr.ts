@@ -12,7 +12,7 @@ const finalizer = 'networking.k8s.io/service-cidr-finalizer';
 const deletionGraceMs = 10_000;
 
 const readyState = { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' };
-const terminating = {
+const terminatingState = {
   status: 'False',
   reason: 'Terminating',
   message:
@@ -37,7 +37,7 @@ export const serviceCidrController: Controller = {
     context.informer(addressKind).addHandlers({ deleted: enqueueAll });
     const isInUse = async (range: ServiceCIDR, callContext: CallContext) => {
       if (hasUncoveredAddresses(context, range)) {
-        await setReadyCondition(context, range, terminating, callContext);
+        await setReadyCondition(context, range, terminatingState, callContext);
         return true;
       }
       const remainingMs =

@@ -57,7 +57,7 @@ export class SliceWriter {
    * The last write for each key. `trace` is the trace context of a postponed reconciliation, which resumes
    * when the informer reports the write.
    */
-  readonly #written = new Map<string, { version: number; untilMs: number; trace?: CallContext['trace'] }>();
+  readonly #lastWrites = new Map<string, { version: number; untilMs: number; trace?: CallContext['trace'] }>();
   #cacheVersion = 0;
 
   constructor(context: ControllerContext, queue: WorkQueue, options: WriterOptions) {
@@ -68,7 +68,7 @@ export class SliceWriter {
       labels?.[managedByLabel] === options.manager ? [`${namespace}/${labels[serviceLabel]}`] : [];
     const onSliceEvent = (slice: EndpointSlice) => {
       this.#cacheVersion = Math.max(this.#cacheVersion, Number(slice.metadata.resourceVersion));
-      for (const key of serviceKeysOf(slice)) queue.add(key, this.#written.get(key)?.trace);
+      for (const key of serviceKeysOf(slice)) queue.add(key, this.#lastWrites.get(key)?.trace);
     };
     const informer = context.informer<EndpointSlice>(endpointSliceKind);
     this.#slices = informer.index(serviceKeysOf);
@@ -90,14 +90,14 @@ export class SliceWriter {
    * that stale cache would repeat the write.
    */
   requeueIfCacheStale(key: string, { trace }: CallContext): boolean {
-    const written = this.#written.get(key);
-    if (written === undefined) return false;
-    const remainingMs = written.untilMs - this.#context.world.clock.monotonicMs();
-    if (written.version <= this.#cacheVersion || remainingMs <= 0) {
-      this.#written.delete(key);
+    const lastWrite = this.#lastWrites.get(key);
+    if (lastWrite === undefined) return false;
+    const remainingMs = lastWrite.untilMs - this.#context.world.clock.monotonicMs();
+    if (lastWrite.version <= this.#cacheVersion || remainingMs <= 0) {
+      this.#lastWrites.delete(key);
       return false;
     }
-    written.trace = trace ?? written.trace;
+    lastWrite.trace = trace ?? lastWrite.trace;
     this.#queue.addAfter(key, remainingMs);
     return true;
   }
@@ -131,22 +131,22 @@ export class SliceWriter {
       generateName: `${name}-`,
       ownerReferences: [controllerReference(ownerKind, owner)],
     };
-    const save = async (
+    const saveGroup = async (
       slice: EndpointSlice | undefined,
       { addressType, ports, endpoints }: EndpointGroup,
     ) => {
       const annotations = withTriggerTime(desiredMetadata.annotations ?? slice?.metadata.annotations, triggerTime);
       const metadata = { ...(slice?.metadata ?? newMetadata), labels, annotations };
       const content = { addressType, ports: sortPortsByHash('EndpointSlice', ports), endpoints: [...endpoints] };
-      await this.#save(
+      await this.#saveSlice(
         key,
         slice,
         { apiVersion: 'discovery.k8s.io/v1', kind: 'EndpointSlice', metadata, ...content },
         callContext,
       );
     };
-    for (const group of deletionTimestamp === undefined ? create : []) await save(undefined, group);
-    for (const { slice, group } of update) await save(slice, group);
+    for (const group of deletionTimestamp === undefined ? create : []) await saveGroup(undefined, group);
+    for (const { slice, group } of update) await saveGroup(slice, group);
     // Delete the slices that this owner does not own, unless the owner is terminating: an orphaning deletion
     // removes the owner reference from slices that must remain.
     const unownedSlices = deletionTimestamp === undefined ? existingSlices.filter((slice) => !ownedSlices.includes(slice)) : [];
@@ -164,12 +164,12 @@ export class SliceWriter {
     }
   }
 
-  async #save(key: string, oldSlice: EndpointSlice | undefined, slice: EndpointSlice, callContext: CallContext) {
+  async #saveSlice(key: string, oldSlice: EndpointSlice | undefined, slice: EndpointSlice, callContext: CallContext) {
     const client = this.#context.client.for<EndpointSlice>(endpointSliceKind);
     const recordChanges = createChangeRecorder(this.#context, key, callContext, slice.metadata);
     const { metadata } = await (oldSlice === undefined ? client.create(slice, callContext) : client.update(slice, callContext));
     const untilMs = this.#context.world.clock.monotonicMs() + watchTimeoutMs;
-    this.#written.set(key, { version: Number(metadata.resourceVersion), untilMs });
+    this.#lastWrites.set(key, { version: Number(metadata.resourceVersion), untilMs });
     recordChanges(oldSlice?.endpoints ?? [], slice.endpoints ?? []);
   }
 }

@@ -44,11 +44,11 @@ export function planSlices(
     const earlierEndpoints = desiredGroups.get(groupKey(group))?.endpoints ?? [];
     desiredGroups.set(groupKey(group), { ...group, endpoints: [...earlierEndpoints, ...group.endpoints] });
   }
-  const sorted = [...existingSlices].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-  for (const slice of sorted) if (!desiredGroups.has(groupKey(slice))) remove.push(slice);
+  const sortedSlices = [...existingSlices].sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
+  for (const slice of sortedSlices) if (!desiredGroups.has(groupKey(slice))) remove.push(slice);
   for (const [key, group] of desiredGroups) {
     const unplacedByKey = new Map(group.endpoints.map((endpoint) => [endpointKey(endpoint), endpoint]));
-    const drafts = sorted
+    const drafts = sortedSlices
       .filter((slice) => groupKey(slice) === key)
       .map((slice) => {
         const oldEndpoints = slice.endpoints ?? [];

@@ -62,7 +62,7 @@ function withLocalityHints(endpoint: Endpoint, distribution: string): Endpoint {
 
 function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]): HintResult {
   const readyEndpoints = endpoints.filter(({ conditions }) => conditions?.ready !== false);
-  const shares = sharesOf(nodes, readyEndpoints.length);
+  const shares = computeZoneShares(nodes, readyEndpoints.length);
   if (typeof shares === 'string') return { endpoints, disabledReason: shares };
   if (readyEndpoints.some(({ zone }) => !zone))
     return { endpoints, disabledReason: '1 or more Endpoints do not have a Zone specified' };
@@ -71,12 +71,12 @@ function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]
     share,
     members: readyEndpoints.filter(({ zone }) => zone === name),
   }));
-  const surplus = (zone: (typeof zones)[number] | undefined) => (zone ? zone.members.length - zone.share : 0);
+  const surplusOf = (zone: (typeof zones)[number] | undefined) => (zone ? zone.members.length - zone.share : 0);
   const reassignedZones = new Map<Endpoint, string>();
   for (;;) {
-    zones.sort((a, b) => surplus(a) - surplus(b));
+    zones.sort((a, b) => surplusOf(a) - surplusOf(b));
     const [receiver, donor] = [zones.at(0), zones.at(-1)];
-    const imbalances = [surplus(donor), -surplus(receiver)];
+    const imbalances = [surplusOf(donor), -surplusOf(receiver)];
     // A move must bring both zones nearer to their shares, and one of them by a whole endpoint.
     const movedEndpoint = Math.min(...imbalances) >= 0.5 && Math.max(...imbalances) >= 1 ? donor?.members.pop() : undefined;
     if (movedEndpoint === undefined || receiver === undefined) break;
@@ -98,7 +98,7 @@ function distributeByZone(endpoints: readonly Endpoint[], nodes: readonly Node[]
  * Returns how many of `count` endpoints each zone should get, or the reason why the endpoints cannot be
  * distributed.
  */
-function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | string {
+function computeZoneShares(nodes: readonly Node[], count: number): Map<string, number> | string {
   const nodeCapacities = nodes.flatMap((node) => zoneAndCpuOf(node) ?? []);
   const cpuByZone = new Map<string, number>();
   for (const { zone, cpu } of nodeCapacities) cpuByZone.set(zone, (cpuByZone.get(zone) ?? 0) + cpu);
@@ -106,11 +106,11 @@ function sharesOf(nodes: readonly Node[], count: number): Map<string, number> | 
     return 'Insufficient Node information: allocatable CPU or zone not specified on one or more nodes';
   const countsText = `(${count} endpoints, ${cpuByZone.size} zones)`;
   if (count < cpuByZone.size) return `Insufficient number of endpoints ${countsText}`;
-  const total = nodeCapacities.reduce((sum, { cpu }) => sum + cpu, 0);
+  const totalCpu = nodeCapacities.reduce((sum, { cpu }) => sum + cpu, 0);
   const shares = new Map<string, number>();
   let requiredEndpoints = 0;
   for (const [zone, cpu] of [...cpuByZone].sort(([a], [b]) => (a < b ? -1 : 1))) {
-    const exactShare = (cpu / total) * count;
+    const exactShare = (cpu / totalCpu) * count;
     const minimum = Math.ceil(exactShare * (1 / (1 + overloadThreshold)));
     requiredEndpoints += minimum;
     shares.set(zone, Math.max(exactShare, minimum));
@@ -134,8 +134,8 @@ export class HintEventRecorder {
   update(service: Service, addressType: string, obstacle: string | undefined): void {
     const key = `${keyOf(service)} ${addressType}`;
     const previousState = this.#reportedStates.get(key);
-    const withoutMode = previousState === enabledMessage ? 'Topology Aware Hints has been disabled' : previousState;
-    const state = isTopologyAware(service) ? (obstacle ?? enabledMessage) : withoutMode;
+    const stateIfNotAuto = previousState === enabledMessage ? 'Topology Aware Hints has been disabled' : previousState;
+    const state = isTopologyAware(service) ? (obstacle ?? enabledMessage) : stateIfNotAuto;
     if (state === undefined || state === previousState) return;
     this.#reportedStates.set(key, state);
     const message = `${state}, addressType: ${addressType}`;

@@ -53,26 +53,26 @@ export function attachmentNameOf(uniqueName: string, nodeName: string): string |
   return id && attachmentName(id, nodeName);
 }
 
-/** Whether an attachment that no pod has needed for `unwantedMs` may be removed. Pure. */
-export function mayDetach(attachment: string, node: Node | undefined, unwantedMs: number): boolean {
+/** Whether an attachment that no pod has needed for `unneededForMs` may be removed. Pure. */
+export function mayDetach(attachment: string, node: Node | undefined, unneededForMs: number): boolean {
   if (node === undefined) return true;
   const volumesInUse = node.status?.volumesInUse ?? [];
   if (!volumesInUse.some((name) => attachmentNameOf(name, node.metadata.name) === attachment)) return true;
   if (node.spec?.taints?.some(({ key }) => key === outOfServiceTaint)) return true;
-  return !isTrue(node.status?.conditions, 'Ready') && unwantedMs >= unmountWaitMs;
+  return !isTrue(node.status?.conditions, 'Ready') && unneededForMs >= unmountWaitMs;
 }
 
 /**
  * Returns Kubernetes' Event message for a pod whose volume is attached to another node. Pods in other
  * namespaces are counted, but not named.
  */
-export function formatMultiAttachError(volume: string, pod: Pod, users: readonly Pod[]): string {
-  const sameNamespace = users.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);
-  const otherCount = users.length - sameNamespace.length;
+export function formatMultiAttachError(volume: string, pod: Pod, podsUsingVolume: readonly Pod[]): string {
+  const sameNamespacePods = podsUsingVolume.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);
+  const otherCount = podsUsingVolume.length - sameNamespacePods.length;
   const parts = [
-    ...(sameNamespace.length === 0
+    ...(sameNamespacePods.length === 0
       ? []
-      : [`pod(s) ${sameNamespace.map(({ metadata }) => metadata.name).join(', ')}`]),
+      : [`pod(s) ${sameNamespacePods.map(({ metadata }) => metadata.name).join(', ')}`]),
     ...(otherCount === 0 ? [] : [`${otherCount} pod(s) in different namespaces`]),
   ];
   const reason =

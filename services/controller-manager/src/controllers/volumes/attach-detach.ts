@@ -95,7 +95,7 @@ class AttachDetach {
       if (pod.spec?.nodeName && claimNamesOf(pod).length > 0) queue.add(pod.spec.nodeName, trace);
     };
     const enqueueForVolume = (volume: PersistentVolume | undefined, trace: Trace) => {
-      for (const pod of volume === undefined ? [] : this.#usersOf(volume)) enqueueForPod(pod, trace);
+      for (const pod of volume === undefined ? [] : this.#podsUsing(volume)) enqueueForPod(pod, trace);
     };
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
     const enqueueForAttachment = ({ spec }: VolumeAttachment, trace: Trace) => {
@@ -133,16 +133,16 @@ class AttachDetach {
     const attachments = this.#attachmentsByNode.get(nodeName);
     const liveAttachments = attachments.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
     const previousState = this.#nodeStates.get(nodeName);
-    const unwanted = liveAttachments.map(({ metadata }) => metadata.name).filter((name) => !desiredVolumes.has(name));
+    const unneededNames = liveAttachments.map(({ metadata }) => metadata.name).filter((name) => !desiredVolumes.has(name));
     const unwantedSinceMs = new Map(
-      unwanted.map((name) => [name, previousState?.unwantedSinceMs.get(name) ?? nowMs]),
+      unneededNames.map((name) => [name, previousState?.unwantedSinceMs.get(name) ?? nowMs]),
     );
     const state = { unwantedSinceMs, warnings: previousState?.warnings ?? new Set<string>() };
     if (desiredVolumes.size + attachments.length === 0) this.#nodeStates.delete(nodeName);
     else this.#nodeStates.set(nodeName, state);
     // Before a detach, ask the apiserver: the informer may not yet know that the kubelet uses the volume.
     const node =
-      unwanted.length === 0
+      unneededNames.length === 0
         ? this.#context.informer<Node>(nodeKind).get(nodeName)
         : await ignoringNotFound(client.for<Node>(nodeKind).get(undefined, nodeName, callContext));
     const toDetach = liveAttachments.filter(({ metadata: { name } }) => {
@@ -155,9 +155,9 @@ class AttachDetach {
       const options = { preconditions: { uid: metadata.uid } };
       await ignoringNotFound(client.for(volumeAttachmentKind).delete(metadata, options, callContext));
     }
-    const waitsMs = [...unwantedSinceMs.values()].map((sinceMs) => sinceMs + unmountWaitMs - nowMs);
-    if (usesControllerAttach(node)) waitsMs.push(...(await this.#attachAll(nodeName, desiredVolumes, state, callContext)));
-    const requeueAfterMs = Math.min(...waitsMs.filter((ms) => ms > 0));
+    const requeueDelaysMs = [...unwantedSinceMs.values()].map((sinceMs) => sinceMs + unmountWaitMs - nowMs);
+    if (usesControllerAttach(node)) requeueDelaysMs.push(...(await this.#attachAll(nodeName, desiredVolumes, state, callContext)));
+    const requeueAfterMs = Math.min(...requeueDelaysMs.filter((ms) => ms > 0));
     return Number.isFinite(requeueAfterMs) ? { requeueAfterMs } : undefined;
   }
 
@@ -183,7 +183,7 @@ class AttachDetach {
     return desiredVolumes;
   }
 
-  #usersOf({ spec }: PersistentVolume): Pod[] {
+  #podsUsing({ spec }: PersistentVolume): Pod[] {
     return this.#podsByClaim.get(`${spec?.claimRef?.namespace}/${spec?.claimRef?.name}`);
   }
 
@@ -230,7 +230,7 @@ class AttachDetach {
   ): Promise<number[]> {
     const { events, world } = this.#context;
     const staleWarnings = new Set(warnings);
-    const warn = (pod: Pod, message: string) => {
+    const warnOnce = (pod: Pod, message: string) => {
       const key = `${pod.metadata.uid} ${message}`;
       if (!warnings.has(key))
         events.record(pod, { type: 'Warning', reason: 'FailedAttachVolume', message, trace: callContext.trace });
@@ -242,11 +242,11 @@ class AttachDetach {
       const attachment = this.#context.informer<VolumeAttachment>(volumeAttachmentKind).get(name);
       if (attachment === undefined) {
         const attachedNodes = await this.#tryAttach({ name, nodeName, driver }, volume, callContext);
-        const users = this.#usersOf(volume).filter(
-          (user) => needsVolumes(user) && attachedNodes.includes(user.spec?.nodeName ?? ''),
+        const blockingPods = this.#podsUsing(volume).filter(
+          (otherPod) => needsVolumes(otherPod) && attachedNodes.includes(otherPod.spec?.nodeName ?? ''),
         );
         if (attachedNodes.length > 0)
-          for (const pod of pods) warn(pod, formatMultiAttachError(volume.metadata.name, pod, users));
+          for (const pod of pods) warnOnce(pod, formatMultiAttachError(volume.metadata.name, pod, blockingPods));
         continue;
       }
       if (attachment.status?.attached === true || attachment.metadata.deletionTimestamp !== undefined)
@@ -258,7 +258,7 @@ class AttachDetach {
       const failure = attachment.status?.attachError?.message ?? (remainingMs > 0 ? undefined : timeoutMessage);
       if (failure !== undefined)
         for (const pod of pods)
-          warn(pod, `AttachVolume.Attach failed for volume "${volume.metadata.name}" : ${failure}`);
+          warnOnce(pod, `AttachVolume.Attach failed for volume "${volume.metadata.name}" : ${failure}`);
     }
     for (const key of staleWarnings) warnings.delete(key);
     return timeoutsMs;

@@ -72,11 +72,11 @@ class ClaimBinder {
     // A PVC without a class is assigned the default StorageClass retroactively (KEP-3333).
     const storageClassName = className === undefined ? this.#findDefaultClass() : undefined;
     if (storageClassName !== undefined)
-      return this.#update({ ...claim, spec: { ...claim.spec, storageClassName } });
+      return this.#updateClaim({ ...claim, spec: { ...claim.spec, storageClassName } });
     if (waitsForConsumer && claim.metadata.annotations?.[selectedNodeAnnotation] === undefined)
       return this.#reportWaitForConsumer();
     if (storageClass !== undefined) return this.#provision(storageClass);
-    if (className) this.#warn('ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
+    if (className) this.#recordWarning('ProvisioningFailed', `storageclass.storage.k8s.io "${className}" not found`);
     else
       this.#recordNormal(
         'FailedBinding',
@@ -90,10 +90,10 @@ class ClaimBinder {
     if (volume === undefined) return;
     if (isReservedFor(volume, this.#claim)) return this.#bind(volume);
     if (volume.spec?.claimRef !== undefined)
-      return this.#warn('FailedBinding', `volume "${name}" already bound to a different claim.`);
+      return this.#recordWarning('FailedBinding', `volume "${name}" already bound to a different claim.`);
     const mismatch = describeMismatch(volume, this.#claim);
     if (mismatch === undefined) return this.#bind(volume);
-    this.#warn('VolumeMismatch', `Cannot bind to requested volume "${name}": ${mismatch}`);
+    this.#recordWarning('VolumeMismatch', `Cannot bind to requested volume "${name}": ${mismatch}`);
   }
 
   async checkBinding(): Promise<void> {
@@ -126,7 +126,7 @@ class ClaimBinder {
     const { metadata, spec } = this.#claim;
     if (metadata.annotations?.[bindCompletedAnnotation] === undefined) {
       const claim = spec?.volumeName ? this.#claim : withAnnotations(this.#claim, { [boundByControllerKey]: 'yes' });
-      await this.#update({
+      await this.#updateClaim({
         ...withAnnotations(claim, { [bindCompletedAnnotation]: 'yes' }),
         spec: { ...spec, volumeName: volume.metadata.name },
       });
@@ -161,10 +161,10 @@ class ClaimBinder {
   async #provision(storageClass: StorageClass): Promise<void> {
     const provisioner = migratedDrivers.get(storageClass.provisioner) ?? storageClass.provisioner;
     if (isInTreeProvisioner(provisioner))
-      return this.#warn('ProvisioningFailed', `no volume plugin matched name: ${provisioner}`);
+      return this.#recordWarning('ProvisioningFailed', `no volume plugin matched name: ${provisioner}`);
     const { annotations = {} } = this.#claim.metadata;
     if (annotations[provisionerAnnotation] !== provisioner)
-      await this.#update(
+      await this.#updateClaim(
         withAnnotations(this.#claim, {
           [provisionerAnnotation]: provisioner,
           [legacyProvisionerAnnotation]: provisioner,
@@ -220,10 +220,10 @@ class ClaimBinder {
       this.#claim.status ?? {};
     if (phase === 'Lost') return;
     await this.#setStatus({ ...otherFields, phase: 'Lost' });
-    this.#warn(reason, message);
+    this.#recordWarning(reason, message);
   }
 
-  async #update(claim: Claim): Promise<void> {
+  async #updateClaim(claim: Claim): Promise<void> {
     this.#claim = await this.#context.client.for<Claim>(persistentVolumeClaimKind).update(claim, this.#callContext);
   }
 
@@ -238,7 +238,7 @@ class ClaimBinder {
     this.#context.events.record(this.#claim, { type: 'Normal', reason, message });
   }
 
-  #warn(reason: string, message: string): void {
+  #recordWarning(reason: string, message: string): void {
     this.#context.events.record(this.#claim, { type: 'Warning', reason, message });
   }
 

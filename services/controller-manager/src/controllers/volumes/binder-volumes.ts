@@ -34,7 +34,7 @@ export async function reconcileVolume(
   const isProvisioned = volume.metadata.annotations?.[provisionedByAnnotation] !== undefined;
   if (isProvisioned && volume.spec.persistentVolumeReclaimPolicy === 'Delete')
     return reclaim(context, volume, callContext);
-  await context.client.for<PersistentVolume>(persistentVolumeKind).update(unbound(volume), callContext);
+  await context.client.for<PersistentVolume>(persistentVolumeKind).update(withoutBinding(volume), callContext);
 }
 
 function warnOnVolumeModeMismatch(
@@ -82,7 +82,7 @@ async function findBoundClaim(context: ControllerContext, volume: PersistentVolu
  * Returns the PV without its claimRef. If a user pre-bound the PV, only the UID is removed, so the PV stays
  * reserved for that PVC name.
  */
-function unbound(volume: PersistentVolume): PersistentVolume {
+function withoutBinding(volume: PersistentVolume): PersistentVolume {
   const { [boundByControllerKey]: controllerAnnotation, ...annotations } = volume.metadata.annotations ?? {};
   const { claimRef: { uid, ...claimRef } = {}, ...spec } = volume.spec ?? {};
   return {

@@ -4,7 +4,7 @@ import type { Controller, ControllerContext } from '../../controller.js';
 import { persistentVolumeClaimKind } from '../../kinds.js';
 import { controllerReference, isOwnedBy } from '../../owners.js';
 
-const volumesOf = ({ spec }: Pod) => (spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral !== undefined);
+const ephemeralVolumesOf = ({ spec }: Pod) => (spec?.volumes ?? []).filter(({ ephemeral }) => ephemeral !== undefined);
 const claimKeyOf = (pod: Pod, volume: Volume) => `${keyOf(pod)}-${volume.name}`;
 
 /** Creates the PVCs for pods' generic ephemeral volumes. The PVCs are deleted together with their pod. */
@@ -14,10 +14,10 @@ export const ephemeralVolumeController: Controller = {
   workers: 1,
   start: (context, queue) => {
     const pods = context.informer<Pod>(podKind);
-    const podsByClaim = pods.index((pod) => volumesOf(pod).map((volume) => claimKeyOf(pod, volume)));
+    const podsByClaim = pods.index((pod) => ephemeralVolumesOf(pod).map((volume) => claimKeyOf(pod, volume)));
     pods.addHandlers({
       changed: (pod, old, trace) =>
-        old === undefined && volumesOf(pod).length > 0 && queue.add(keyOf(pod), trace),
+        old === undefined && ephemeralVolumesOf(pod).length > 0 && queue.add(keyOf(pod), trace),
     });
     context.informer(persistentVolumeClaimKind).addHandlers({
       deleted: (claim) => {
@@ -27,7 +27,7 @@ export const ephemeralVolumeController: Controller = {
     return async (key, callContext) => {
       const pod = pods.get(key);
       if (pod === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined;
-      for (const volume of volumesOf(pod)) await ensureClaim(context, pod, volume, callContext);
+      for (const volume of ephemeralVolumesOf(pod)) await ensureClaim(context, pod, volume, callContext);
       return undefined;
     };
   },
@@ -39,14 +39,14 @@ async function ensureClaim(
   volume: Volume,
   callContext: CallContext,
 ): Promise<void> {
-  const warn = (problem: string) => {
+  const recordWarning = (problem: string) => {
     const message = `ephemeral volume ${volume.name}: ${problem}`;
     context.events.record(pod, { type: 'Warning', reason: 'FailedBinding', message, trace: callContext.trace });
   };
   const existingClaim = context.informer(persistentVolumeClaimKind).get(claimKeyOf(pod, volume));
   if (existingClaim !== undefined) {
     if (!isOwnedBy(existingClaim, pod))
-      warn(`PVC ${keyOf(existingClaim)} was not created for pod ${keyOf(pod)} (pod is not owner)`);
+      recordWarning(`PVC ${keyOf(existingClaim)} was not created for pod ${keyOf(pod)} (pod is not owner)`);
     return;
   }
   const template = volume.ephemeral?.volumeClaimTemplate;
@@ -63,7 +63,7 @@ async function ensureClaim(
     await context.client.for(persistentVolumeClaimKind).create(claim, callContext);
   } catch (error) {
     if (error instanceof ApiError && error.reason !== 'AlreadyExists')
-      warn(`create PVC ${name}: ${error.message}`);
+      recordWarning(`create PVC ${name}: ${error.message}`);
     throw error;
   }
 }

@@ -57,9 +57,9 @@ async function provisionIfRequested(
     return false;
   const storageClass = context.informer<StorageClass>(storageClassKind).get(storageClassNameOf(claim) ?? '');
   if (storageClass === undefined) return true;
-  const selected = annotations[selectedNodeAnnotation];
-  if (selected !== undefined || storageClass.volumeBindingMode !== 'WaitForFirstConsumer')
-    await provision(context, claim, storageClass, selected, callContext);
+  const selectedNode = annotations[selectedNodeAnnotation];
+  if (selectedNode !== undefined || storageClass.volumeBindingMode !== 'WaitForFirstConsumer')
+    await provision(context, claim, storageClass, selectedNode, callContext);
   return true;
 }
 

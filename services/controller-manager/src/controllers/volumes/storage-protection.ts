@@ -69,8 +69,8 @@ export const attributesClassProtection: Controller = {
   start: (context, queue) => {
     const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
     const volumes = context.informer<PersistentVolume>(persistentVolumeKind);
-    const enqueueReferenced = (user: PersistentVolumeClaim | PersistentVolume) => {
-      for (const name of attributesClassesOf(user)) queue.add(name);
+    const enqueueReferenced = (claimOrVolume: PersistentVolumeClaim | PersistentVolume) => {
+      for (const name of attributesClassesOf(claimOrVolume)) queue.add(name);
     };
     claims.addHandlers({ changed: (_claim, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
     volumes.addHandlers({ changed: (_volume, old) => old && enqueueReferenced(old), deleted: enqueueReferenced });
@@ -78,8 +78,8 @@ export const attributesClassProtection: Controller = {
       kind: attributesClassKind,
       finalizer: 'kubernetes.io/vac-protection',
       isInUse: ({ metadata }) =>
-        [...claims.list(), ...volumes.list()].some((user) =>
-          attributesClassesOf(user).includes(metadata.name),
+        [...claims.list(), ...volumes.list()].some((claimOrVolume) =>
+          attributesClassesOf(claimOrVolume).includes(metadata.name),
         ),
     });
   },

@@ -7,15 +7,15 @@ import type { Controller } from '../../controller.js';
 import { persistentVolumeClaimKind } from '../../kinds.js';
 import { isFinished } from '../../pods.js';
 
-const type = 'Unused';
-const unused = {
-  type,
+const conditionType = 'Unused';
+const unusedCondition = {
+  type: conditionType,
   status: 'True',
   reason: 'NoPodsUsingPVC',
   message: 'No pods are currently referencing this PVC',
 };
-const used = {
-  type,
+const usedCondition = {
+  type: conditionType,
   status: 'False',
   reason: 'PodUsingPVC',
   message: 'A pod is currently referencing this PVC',
@@ -34,7 +34,7 @@ export const unusedClaimController: Controller = {
   start: (context, queue) => {
     const claims = context.informer<PersistentVolumeClaim>(persistentVolumeClaimKind);
     const pods = context.informer<Pod>(podKind);
-    const users = pods.index(claimKeysOf);
+    const podsByClaim = pods.index(claimKeysOf);
     const enqueueClaimsOf = (pod: Pod) => {
       for (const key of claimKeysOf(pod)) queue.add(key);
     };
@@ -46,9 +46,9 @@ export const unusedClaimController: Controller = {
     return async (key, callContext) => {
       const claim = claims.get(key);
       if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined;
-      const desiredCondition = users.get(key).every(isFinished) ? unused : used;
+      const desiredCondition = podsByClaim.get(key).every(isFinished) ? unusedCondition : usedCondition;
       const conditions = claim.status?.conditions;
-      if (conditions?.find((condition) => condition.type === type)?.status === desiredCondition.status) return undefined;
+      if (conditions?.find((condition) => condition.type === conditionType)?.status === desiredCondition.status) return undefined;
       const status = {
         ...claim.status,
         conditions: withCondition(conditions, desiredCondition, context.world.clock.nowMs()),

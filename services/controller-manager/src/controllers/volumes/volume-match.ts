@@ -78,8 +78,8 @@ export function findVolume(
       matchesSelector(claim.spec?.selector ?? {}, volume.metadata.labels),
   );
   const accessModeCountOf = ({ spec }: PersistentVolume) => spec?.accessModes?.length ?? 0;
-  const size = ({ spec }: PersistentVolume) => quantityValue(spec?.capacity?.storage);
+  const capacityOf = ({ spec }: PersistentVolume) => quantityValue(spec?.capacity?.storage);
   return matchingVolumes.sort(
-    (a, b) => accessModeCountOf(a) - accessModeCountOf(b) || size(a) - size(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
+    (a, b) => accessModeCountOf(a) - accessModeCountOf(b) || capacityOf(a) - capacityOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1),
   )[0];
 }

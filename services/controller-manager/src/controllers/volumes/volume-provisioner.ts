@@ -23,9 +23,9 @@ const hostnameLabel = 'kubernetes.io/hostname';
  * Returns the node that the scheduler selected or, for Immediate binding, the
  * ready node with the fewest volumes.
  */
-function chooseNode(context: ControllerContext, selected: string | undefined): Node | undefined {
+function chooseNode(context: ControllerContext, selectedNode: string | undefined): Node | undefined {
   const nodes = context.informer<Node>(nodeKind);
-  if (selected !== undefined) return nodes.get(selected);
+  if (selectedNode !== undefined) return nodes.get(selectedNode);
   const volumes = context.informer<PersistentVolume>(persistentVolumeKind).list();
   const volumeCountOf = (node: Node) =>
     volumes.filter((volume) =>
@@ -39,7 +39,7 @@ function chooseNode(context: ControllerContext, selected: string | undefined): N
 
 const hostnameOf = ({ metadata }: Node): string => metadata.labels?.[hostnameLabel] ?? metadata.name;
 
-function unsupportedReason({ spec }: PersistentVolumeClaim): string | undefined {
+function explainUnsupported({ spec }: PersistentVolumeClaim): string | undefined {
   if ((spec?.dataSource ?? spec?.dataSourceRef) !== undefined)
     return `${localProvisioner} does not support a dataSource; the class "disk" can clone its own claims`;
   if (spec?.selector !== undefined) return 'claim Selector is not supported';
@@ -54,17 +54,17 @@ export async function provision(
   context: ControllerContext,
   claim: PersistentVolumeClaim,
   storageClass: StorageClass,
-  selected: string | undefined,
+  selectedNode: string | undefined,
   callContext: CallContext,
 ): Promise<void> {
   const recordEvent = (type: 'Normal' | 'Warning', reason: string, message: string) =>
     context.events.record(claim, { type, reason, message, trace: callContext.trace });
-  const node = chooseNode(context, selected);
-  const title = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
-  const rejectionReason = unsupportedReason(claim);
+  const node = chooseNode(context, selectedNode);
+  const volumeDescription = `volume with StorageClass ${JSON.stringify(storageClass.metadata.name)}`;
+  const rejectionReason = explainUnsupported(claim);
   if (node === undefined || rejectionReason !== undefined) {
     const failureReason = rejectionReason ?? 'no node is ready to hold it';
-    recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${failureReason}`);
+    recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${volumeDescription}: ${failureReason}`);
     return;
   }
   const name = `pvc-${claim.metadata.uid}`;
@@ -100,7 +100,7 @@ export async function provision(
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     if (error.reason === 'AlreadyExists') return;
-    recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${title}: ${error.message}`);
+    recordEvent('Warning', 'ProvisioningFailed', `failed to provision ${volumeDescription}: ${error.message}`);
     throw error;
   }
   recordEvent('Normal', 'ProvisioningSucceeded', `Successfully provisioned volume ${name}`);

@@ -10,7 +10,7 @@ import { availability, isActive, isFinished, isReady, isTerminating } from '../.
 
 export const generationLabel = 'pod-template-generation';
 
-const tolerated: readonly (readonly [key: string, effect: string])[] = [
+const toleratedTaints: readonly (readonly [key: string, effect: string])[] = [
   ['node.kubernetes.io/not-ready', 'NoExecute'],
   ['node.kubernetes.io/unreachable', 'NoExecute'],
   ['node.kubernetes.io/disk-pressure', 'NoSchedule'],
@@ -24,7 +24,7 @@ function withDaemonTolerations(pod: Pod): Toleration[] {
   const hostNetworkTaints =
     pod.spec?.hostNetwork === true ? [['node.kubernetes.io/network-unavailable', 'NoSchedule'] as const] : [];
   const tolerations = [...(pod.spec?.tolerations ?? [])];
-  for (const [key, effect] of [...tolerated, ...hostNetworkTaints]) {
+  for (const [key, effect] of [...toleratedTaints, ...hostNetworkTaints]) {
     const index = tolerations.findIndex(
       (existing) => existing.key === key && existing.effect === effect && existing.operator === 'Exists',
     );
@@ -68,7 +68,7 @@ export interface DaemonSetState {
   /** The nodes that have a pod or should have one. Pods are sorted from old to young. */
   readonly nodes: readonly DaemonNode[];
   /** Pods that wait for a node that does not exist. */
-  readonly stranded: readonly Pod[];
+  readonly podsForMissingNodes: readonly Pod[];
   readonly isUpdated: (pod: Pod) => boolean;
   readonly isAvailable: (pod: Pod) => boolean;
 }
@@ -101,7 +101,7 @@ export function buildDaemonSetState(
   const isAvailable = (pod: Pod) => availability(pod, set.spec?.minReadySeconds ?? 0, nowMs).available;
   const podsByNode = new Map<string, Pod[]>();
   for (const pod of cluster.pods) {
-    const name = targetOf(pod);
+    const name = targetNodeOf(pod);
     if (name !== undefined && !(isFinished(pod) && isTerminating(pod)))
       podsByNode.set(name, [...(podsByNode.get(name) ?? []), pod]);
   }
@@ -118,12 +118,12 @@ export function buildDaemonSetState(
     const { shouldRun, mayStay } = nodeEligibility(template, node);
     if (shouldRun || pods.length > 0) nodes.push({ name, shouldRun, mayStay, pods });
   }
-  const stranded = [...podsByNode.values()].flat().filter((pod) => !pod.spec?.nodeName && !isTerminating(pod));
-  return { set, nodes, stranded, isUpdated, isAvailable };
+  const podsForMissingNodes = [...podsByNode.values()].flat().filter((pod) => !pod.spec?.nodeName && !isTerminating(pod));
+  return { set, nodes, podsForMissingNodes, isUpdated, isAvailable };
 }
 
 /** Returns the node of a pod, or the one to which it is pinned if the scheduler has not bound it yet. */
-function targetOf({ spec }: Pod): string | undefined {
+function targetNodeOf({ spec }: Pod): string | undefined {
   if (spec?.nodeName) return spec.nodeName;
   const requiredAffinity = spec?.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   const fields = requiredAffinity?.nodeSelectorTerms.flatMap((term) => term.matchFields ?? []) ?? [];
@@ -138,21 +138,21 @@ function surgeMaxOf(set: DaemonSet, desiredCount: number): number {
 
 /** Plans one pod per eligible node. `finishedPods` are pods that must be deleted before they can be replaced. */
 export function planDaemons(state: DaemonSetState): DaemonPlan & { readonly finishedPods: readonly Pod[] } {
-  const surges = surgeMaxOf(state.set, 1) > 0;
+  const allowsSurge = surgeMaxOf(state.set, 1) > 0;
   const nodesNeedingPod: string[] = [];
-  const podsToDelete = [...state.stranded];
+  const podsToDelete = [...state.podsForMissingNodes];
   const finishedPods: Pod[] = [];
   for (const { name, shouldRun, mayStay, pods } of state.nodes) {
-    const staying = pods.filter((pod) => !isTerminating(pod));
+    const nonTerminatingPods = pods.filter((pod) => !isTerminating(pod));
     if (!mayStay) {
-      podsToDelete.push(...staying);
+      podsToDelete.push(...nonTerminatingPods);
       continue;
     }
-    finishedPods.push(...staying.filter(isFinished));
-    const activePods = staying.filter(isActive);
+    finishedPods.push(...nonTerminatingPods.filter(isFinished));
+    const activePods = nonTerminatingPods.filter(isActive);
     // Without a surge, a terminating pod still occupies its node.
-    if (shouldRun && (surges ? staying : pods).length === 0) nodesNeedingPod.push(name);
-    podsToDelete.push(...(surges ? surplusOfSurge(state, activePods) : activePods.slice(1)));
+    if (shouldRun && (allowsSurge ? nonTerminatingPods : pods).length === 0) nodesNeedingPod.push(name);
+    podsToDelete.push(...(allowsSurge ? surplusDuringSurge(state, activePods) : activePods.slice(1)));
   }
   return { nodesNeedingPod, podsToDelete, finishedPods };
 }
@@ -161,7 +161,7 @@ export function planDaemons(state: DaemonSetState): DaemonPlan & { readonly fini
  * Returns the pods to delete from a node when maxSurge is set. The node keeps its oldest updated pod. Until
  * that pod is available, the node also keeps its oldest outdated pod.
  */
-function surplusOfSurge({ isUpdated, isAvailable }: DaemonSetState, activePods: readonly Pod[]): Pod[] {
+function surplusDuringSurge({ isUpdated, isAvailable }: DaemonSetState, activePods: readonly Pod[]): Pod[] {
   const updatedPod = activePods.find(isUpdated);
   const outdatedPod = activePods.find((pod) => !isUpdated(pod));
   const isNeeded = (pod: Pod) => updatedPod === undefined || (isReady(pod) && !isAvailable(updatedPod));
@@ -188,11 +188,11 @@ export function planDaemonUpdate({ set, nodes, isUpdated, isAvailable }: DaemonS
     const budget = Math.max(unavailableMax, Math.min(1, desiredCount)) - (nodeStates.length - availableCount);
     return { nodesNeedingPod: [], podsToDelete: chooseNodes(outdatedNodes, budget).flatMap(({ pods }) => pods) };
   }
-  const surging = nodeStates.filter(({ pods }) => pods.length > 1).length;
+  const surgingCount = nodeStates.filter(({ pods }) => pods.length > 1).length;
   const eligibleNodes = outdatedNodes.filter(({ shouldRun }) => shouldRun);
   const misscheduledNodes = outdatedNodes.filter(({ shouldRun }) => !shouldRun);
   return {
-    nodesNeedingPod: chooseNodes(eligibleNodes, surgeMax - surging).map(({ name }) => name),
+    nodesNeedingPod: chooseNodes(eligibleNodes, surgeMax - surgingCount).map(({ name }) => name),
     podsToDelete: chooseNodes(misscheduledNodes, availableCount - desiredCount).flatMap(({ pods }) => pods),
   };
 }

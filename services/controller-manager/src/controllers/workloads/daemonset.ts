@@ -88,9 +88,9 @@ class DaemonManager {
       return undefined;
     }
     if (set.metadata.deletionTimestamp !== undefined) return undefined;
-    const waitMs = this.#expectations.waitMs(key, context.world.clock.monotonicMs());
-    const settled = waitMs === 0;
-    if (!settled) this.#queue.addAfter(key, waitMs);
+    const expectationsWaitMs = this.#expectations.remainingMs(key, context.world.clock.monotonicMs());
+    const expectationsSatisfied = expectationsWaitMs === 0;
+    if (!expectationsSatisfied) this.#queue.addAfter(key, expectationsWaitMs);
     const pods = await claimObjects<Pod>(
       context,
       {
@@ -103,22 +103,22 @@ class DaemonManager {
       callContext,
     );
     const { all, update, collisionCount } = await syncRevisions(context, set, daemonSetKind, callContext);
-    const template = templatePod(set, hashOf(update));
+    const template = buildTemplatePod(set, hashOf(update));
     const nodes = context.informer<Node>(nodeKind).list();
     const nowMs = context.world.clock.nowMs();
     const state = buildDaemonSetState(set, template, { nodes, pods }, nowMs);
-    const failure = settled ? await this.#syncPods(key, state, template, callContext) : undefined;
+    const failure = expectationsSatisfied ? await this.#syncPods(key, state, template, callContext) : undefined;
     const status = {
       ...set.status,
       ...countDaemons(state),
-      ...(settled ? { observedGeneration: set.metadata.generation ?? 0 } : {}),
+      ...(expectationsSatisfied ? { observedGeneration: set.metadata.generation ?? 0 } : {}),
       ...(collisionCount === 0 ? {} : { collisionCount }),
     };
     if (!sameStatus(daemonSetKind, status, set.status))
       await context.client.for<DaemonSet>(daemonSetKind).updateStatus({ ...set, status }, callContext);
     const usedHashes = new Set(pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]));
-    const unused = all.filter((revision) => revision !== update && !usedHashes.has(hashOf(revision)));
-    await truncateHistory(context, set, { unused, counted: all.length - 1 }, callContext);
+    const unusedRevisions = all.filter((revision) => revision !== update && !usedHashes.has(hashOf(revision)));
+    await truncateHistory(context, set, { unusedRevisions, counted: all.length - 1 }, callContext);
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const availableInMs = pods.flatMap((pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? []);
     if (availableInMs.length > 0) this.#queue.addAfter(key, Math.min(...availableInMs) + 50);
@@ -165,17 +165,17 @@ class DaemonManager {
 
   /** Returns whether the replacement of a failed pod must wait. A changed spec ends the wait. */
   #isBackingOff(key: string, { metadata: { generation } }: DaemonSet, pod: Pod): boolean {
-    const slot = `${key} ${pod.spec?.nodeName}`;
+    const backoffKey = `${key} ${pod.spec?.nodeName}`;
     const nowMs = this.#context.world.clock.monotonicMs();
-    if (this.#backoffs.get(slot)?.generation !== generation) this.#backoffs.delete(slot);
-    const backoff = this.#backoffs.get(slot) ?? { count: 0, untilMs: 0 };
+    if (this.#backoffs.get(backoffKey)?.generation !== generation) this.#backoffs.delete(backoffKey);
+    const backoff = this.#backoffs.get(backoffKey) ?? { count: 0, untilMs: 0 };
     if (backoff.untilMs > nowMs) {
       this.#queue.addAfter(key, backoff.untilMs - nowMs);
       return true;
     }
     const delayMs = Math.min(failedBackoffMaxMs, failedBackoffMinMs * 2 ** Math.min(backoff.count, 20));
     const isBackoffExpired = backoff.untilMs > 0 && nowMs - backoff.untilMs > 2 * failedBackoffMaxMs;
-    this.#backoffs.set(slot, {
+    this.#backoffs.set(backoffKey, {
       generation,
       count: isBackoffExpired ? 0 : backoff.count + 1,
       untilMs: nowMs + delayMs,
@@ -185,13 +185,13 @@ class DaemonManager {
 
   #forget(key: string): void {
     this.#expectations.forget(key);
-    for (const slot of [...this.#backoffs.keys()])
-      if (slot.startsWith(`${key} `)) this.#backoffs.delete(slot);
+    for (const backoffKey of [...this.#backoffs.keys()])
+      if (backoffKey.startsWith(`${key} `)) this.#backoffs.delete(backoffKey);
   }
 }
 
 /** Returns a pod of the current revision, for any node. */
-function templatePod(set: DaemonSet, hash: string): Pod {
+function buildTemplatePod(set: DaemonSet, hash: string): Pod {
   const pod = podFromTemplate(set, daemonSetKind, set.spec?.template);
   const generation = set.metadata.annotations?.[templateGenerationAnnotation];
   const labels = {

@@ -9,7 +9,7 @@ import {
 import { byAge } from '../../common/age.js';
 import { isSameTemplate } from '../../common/templates.js';
 import { controllerReference } from '../../owners.js';
-import { desiredReplicasAnnotation, maxReplicasAnnotation, sizeAnnotations } from './deployment-limits.js';
+import { desiredReplicasAnnotation, maxReplicasAnnotation, replicaAnnotationsOf } from './deployment-limits.js';
 import { computeNextSize } from './deployment-rollout.js';
 
 const revisionAnnotation = 'deployment.kubernetes.io/revision';
@@ -112,7 +112,7 @@ export function buildReplicaSet(deployment: Deployment, oldSets: readonly Replic
       name: `${metadata.name.slice(0, nameLengthMax - hash.length - 1)}-${hash}`,
       ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),
       labels,
-      annotations: { ...missingAnnotations(deployment, undefined, oldSets), ...sizeAnnotations(deployment) },
+      annotations: { ...missingAnnotations(deployment, undefined, oldSets), ...replicaAnnotationsOf(deployment) },
       ownerReferences: [controllerReference(deploymentKind, deployment)],
     },
     spec: {

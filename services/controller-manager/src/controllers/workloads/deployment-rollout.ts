@@ -1,6 +1,6 @@
 import type { Deployment, ReplicaSet } from '@kubelab/api';
 import { byAge } from '../../common/age.js';
-import { desiredReplicasAnnotation, maxReplicasAnnotation, maxUnavailableOf, surgeOf } from './deployment-limits.js';
+import { desiredReplicasAnnotation, maxReplicasAnnotation, maxUnavailableOf, maxSurgeOf } from './deployment-limits.js';
 
 export interface ScaleStep {
   readonly set: ReplicaSet;
@@ -8,7 +8,7 @@ export interface ScaleStep {
 }
 
 const sizeOf = (set: ReplicaSet): number => set.spec?.replicas ?? 0;
-const total = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + sizeOf(set), 0);
+const totalSizeOf = (sets: readonly ReplicaSet[]): number => sets.reduce((sum, set) => sum + sizeOf(set), 0);
 /**
  * A ReplicaSet's available pods, capped at `spec.replicas`, because the status of a ReplicaSet that has just
  * shrunk still counts the removed pods.
@@ -22,18 +22,18 @@ export function planRollout(
   oldSets: readonly ReplicaSet[],
   oldPodsExist: boolean,
 ): ScaleStep[] {
-  const used = oldSets.filter((set) => sizeOf(set) > 0).sort(byAge);
-  if (deployment.spec?.strategy?.type === 'Recreate' && (oldPodsExist || used.length > 0))
-    return used.map((set) => ({ set, replicas: 0 }));
+  const activeSets = oldSets.filter((set) => sizeOf(set) > 0).sort(byAge);
+  if (deployment.spec?.strategy?.type === 'Recreate' && (oldPodsExist || activeSets.length > 0))
+    return activeSets.map((set) => ({ set, replicas: 0 }));
   if (currentSet === undefined) return [];
   const replicas = computeNextSize(deployment, sizeOf(currentSet), oldSets);
-  return replicas === sizeOf(currentSet) ? scaleDown(deployment, currentSet, used) : [{ set: currentSet, replicas }];
+  return replicas === sizeOf(currentSet) ? scaleDown(deployment, currentSet, activeSets) : [{ set: currentSet, replicas }];
 }
 
 /** Returns the size to which the current set may grow. */
 export function computeNextSize(deployment: Deployment, size: number, oldSets: readonly ReplicaSet[]): number {
   const desiredReplicas = deployment.spec?.replicas ?? 1;
-  return Math.min(desiredReplicas, Math.max(size, desiredReplicas + surgeOf(deployment) - total(oldSets)));
+  return Math.min(desiredReplicas, Math.max(size, desiredReplicas + maxSurgeOf(deployment) - totalSizeOf(oldSets)));
 }
 
 /** Shrinks old sets as far as availability allows, starting with pods that are not available anyway. */
@@ -53,7 +53,7 @@ function scaleDown(deployment: Deployment, currentSet: ReplicaSet, oldSets: read
   };
   const trimmedSets = shrink(
     oldSets,
-    total(oldSets) + availableCountOf(currentSet) - minAvailable,
+    totalSizeOf(oldSets) + availableCountOf(currentSet) - minAvailable,
     (set) => sizeOf(set) - availableCountOf(set),
   );
   shrink(trimmedSets, oldSets.reduce((sum, set) => sum + availableCountOf(set), availableCountOf(currentSet)) - minAvailable, sizeOf);
@@ -79,24 +79,24 @@ export function scaleProportionally(
   currentSet: ReplicaSet | undefined,
 ): ScaleStep[] {
   const desiredReplicas = deployment.spec?.replicas ?? 1;
-  const used = sets.filter((set) => sizeOf(set) > 0);
-  if (used.length <= 1) {
-    const set = used[0] ?? currentSet ?? [...sets].sort(byAge).at(-1);
-    if (set === undefined || (sizeOf(set) === desiredReplicas && !isScaling(deployment, used))) return [];
+  const activeSets = sets.filter((set) => sizeOf(set) > 0);
+  if (activeSets.length <= 1) {
+    const set = activeSets[0] ?? currentSet ?? [...sets].sort(byAge).at(-1);
+    if (set === undefined || (sizeOf(set) === desiredReplicas && !isScaling(deployment, activeSets))) return [];
     return [{ set, replicas: desiredReplicas }];
   }
   if (currentSet !== undefined && isSaturated(deployment, currentSet))
-    return used
+    return activeSets
       .filter((set) => set.metadata.uid !== currentSet.metadata.uid)
       .map((set) => ({ set, replicas: 0 }));
   if (deployment.spec?.strategy?.type === 'Recreate') return [];
-  const allowedTotal = desiredReplicas > 0 ? desiredReplicas + surgeOf(deployment) : 0;
-  const totalDelta = allowedTotal - total(used);
+  const allowedTotal = desiredReplicas > 0 ? desiredReplicas + maxSurgeOf(deployment) : 0;
+  const totalDelta = allowedTotal - totalSizeOf(activeSets);
   // When growing, prefer larger, then newer sets. When shrinking, prefer larger, then older ones.
-  const tie = totalDelta > 0 ? (a: ReplicaSet, b: ReplicaSet) => byAge(b, a) : byAge;
-  const sorted = [...used].sort((a, b) => sizeOf(b) - sizeOf(a) || tie(a, b));
+  const tieBreaker = totalDelta > 0 ? (a: ReplicaSet, b: ReplicaSet) => byAge(b, a) : byAge;
+  const sortedSets = [...activeSets].sort((a, b) => sizeOf(b) - sizeOf(a) || tieBreaker(a, b));
   let assignedDelta = 0;
-  const steps = sorted.map((set) => {
+  const steps = sortedSets.map((set) => {
     const share = totalDelta === assignedDelta ? 0 : computeShare(deployment, set, totalDelta, assignedDelta);
     assignedDelta += share;
     return { set, replicas: sizeOf(set) + share };
@@ -126,7 +126,7 @@ function computeShare(deployment: Deployment, set: ReplicaSet, totalDelta: numbe
       ? -sizeOf(set)
       : previousMax === 0
         ? 0
-        : Math.round((sizeOf(set) * (desiredReplicas + surgeOf(deployment))) / previousMax) - sizeOf(set);
+        : Math.round((sizeOf(set) * (desiredReplicas + maxSurgeOf(deployment))) / previousMax) - sizeOf(set);
   const remainingDelta = totalDelta - assignedDelta;
   return totalDelta > 0 ? Math.min(share, remainingDelta) : Math.max(share, remainingDelta);
 }

@@ -12,7 +12,7 @@ import { type CallContext, isNamespaceTerminating } from '@kubelab/client';
 import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { isOwnedBy } from '../../owners.js';
-import { sizeAnnotations } from './deployment-limits.js';
+import { replicaAnnotationsOf } from './deployment-limits.js';
 import { byRevision, currentSetOf, missingAnnotations, buildReplicaSet } from './deployment-revisions.js';
 import type { ScaleStep } from './deployment-rollout.js';
 import { withProgress } from './deployment-status.js';
@@ -38,9 +38,9 @@ export async function createReplicaSet(
   } catch (error) {
     if (!(error instanceof ApiError) || isNamespaceTerminating(error)) throw error;
     if (error.reason === 'AlreadyExists') {
-      const taken = await client.get(namespace, name, callContext);
+      const existingSet = await client.get(namespace, name, callContext);
       // Either the watch has not reported this set yet, or the name is taken and needs another hash.
-      if (isOwnedBy(taken, deployment) && currentSetOf(deployment, [taken]) === taken) return taken;
+      if (isOwnedBy(existingSet, deployment) && currentSetOf(deployment, [existingSet]) === existingSet) return existingSet;
       const status = { ...deployment.status, collisionCount: (deployment.status?.collisionCount ?? 0) + 1 };
       await deployments.updateStatus({ ...deployment, status }, callContext);
     } else {
@@ -81,18 +81,18 @@ export async function syncCurrentSet(
  * a delayed request from a former leader. Kubernetes checks the resourceVersion instead, which would also
  * conflict with status updates.
  */
-export async function scale(
+export async function scaleReplicaSet(
   context: ControllerContext,
   deployment: Deployment,
   { set, replicas }: ScaleStep,
   callContext: CallContext,
 ): Promise<void> {
   const oldReplicas = set.spec?.replicas ?? 0;
-  const annotations = sizeAnnotations(deployment);
-  const same = Object.entries(annotations).every(
+  const annotations = replicaAnnotationsOf(deployment);
+  const hasSameAnnotations = Object.entries(annotations).every(
     ([name, value]) => set.metadata.annotations?.[name] === value,
   );
-  if (oldReplicas === replicas && same) return;
+  if (oldReplicas === replicas && hasSameAnnotations) return;
   const { namespace, name } = set.metadata;
   const patch = [
     { op: 'test', path: '/spec/replicas', value: oldReplicas },

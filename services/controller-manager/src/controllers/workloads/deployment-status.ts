@@ -16,7 +16,7 @@ type ConditionState = Pick<DeploymentCondition, 'status' | 'reason' | 'message'>
 
 const progressingType = 'Progressing';
 const completedReason = 'NewReplicaSetAvailable';
-const timedOut = 'ProgressDeadlineExceeded';
+const timedOutReason = 'ProgressDeadlineExceeded';
 const pausedState = { status: 'Unknown', reason: 'DeploymentPaused', message: 'Deployment is paused' };
 const resumedState = { status: 'Unknown', reason: 'DeploymentResumed', message: 'Deployment is resumed' };
 const availableCondition = {
@@ -25,7 +25,7 @@ const availableCondition = {
   reason: 'MinimumReplicasAvailable',
   message: 'Deployment has minimum availability.',
 };
-const unavailable = {
+const unavailableCondition = {
   type: 'Available',
   status: 'False',
   reason: 'MinimumReplicasUnavailable',
@@ -53,11 +53,11 @@ function renewCondition(
 ): DeploymentStatus {
   const existingCondition = findCondition(status, newCondition.type);
   const lastUpdateTime = timestamp(nowMs);
-  const since = existingCondition?.status === newCondition.status ? existingCondition.lastTransitionTime : undefined;
+  const transitionTime = existingCondition?.status === newCondition.status ? existingCondition.lastTransitionTime : undefined;
   const { conditions = [] } = withoutCondition(status, newCondition.type);
   return {
     ...status,
-    conditions: [...conditions, { lastUpdateTime, lastTransitionTime: since ?? lastUpdateTime, ...newCondition }],
+    conditions: [...conditions, { lastUpdateTime, lastTransitionTime: transitionTime ?? lastUpdateTime, ...newCondition }],
   };
 }
 
@@ -86,13 +86,13 @@ export function withProgress(deployment: Deployment, state: ConditionState, nowM
  * Records in the conditions that the Deployment was paused, was resumed, or adopted a set. Resuming and
  * adopting restart the progress deadline.
  */
-export function withPauseAndStart(
+export function withInitialProgress(
   deployment: Deployment,
   current: ReplicaSet | undefined,
   nowMs: number,
 ): Deployment {
   const existingCondition = findCondition(deployment.status, progressingType);
-  if (existingCondition?.reason === timedOut) return deployment;
+  if (existingCondition?.reason === timedOutReason) return deployment;
   if (deployment.spec?.paused === true) return withProgress(deployment, pausedState, nowMs);
   if (existingCondition?.reason === pausedState.reason) return withProgress(deployment, resumedState, nowMs);
   if (existingCondition !== undefined || current === undefined) return deployment;
@@ -103,22 +103,22 @@ export function withPauseAndStart(
 /** Computes the numbers of pods and the condition Available. */
 export function statusWithCounts(deployment: Deployment, sets: DeploymentReplicaSets, nowMs: number): DeploymentStatus {
   const allSets = allSetsOf(sets);
-  const sum = (count: (set: ReplicaSet) => number | undefined) =>
+  const sumOverSets = (count: (set: ReplicaSet) => number | undefined) =>
     allSets.reduce((total, set) => total + (count(set) ?? 0), 0);
-  const availableReplicas = sum(({ status }) => status?.availableReplicas);
+  const availableReplicas = sumOverSets(({ status }) => status?.availableReplicas);
   const countsTerminating = allSets.some(({ status }) => status?.terminatingReplicas !== undefined);
   const counts = {
     ...deployment.status,
     observedGeneration: deployment.metadata.generation ?? 0,
-    replicas: sum(({ status }) => status?.replicas),
+    replicas: sumOverSets(({ status }) => status?.replicas),
     updatedReplicas: sets.currentSet?.status?.replicas ?? 0,
-    readyReplicas: sum(({ status }) => status?.readyReplicas),
+    readyReplicas: sumOverSets(({ status }) => status?.readyReplicas),
     availableReplicas,
-    ...(countsTerminating && { terminatingReplicas: sum(({ status }) => status?.terminatingReplicas) }),
-    unavailableReplicas: Math.max(0, sum(({ spec }) => spec?.replicas) - availableReplicas),
+    ...(countsTerminating && { terminatingReplicas: sumOverSets(({ status }) => status?.terminatingReplicas) }),
+    unavailableReplicas: Math.max(0, sumOverSets(({ spec }) => spec?.replicas) - availableReplicas),
   };
   const hasMinimumAvailability = availableReplicas >= (deployment.spec?.replicas ?? 1) - maxUnavailableOf(deployment);
-  return ensureCondition(counts, hasMinimumAvailability ? availableCondition : unavailable, nowMs);
+  return ensureCondition(counts, hasMinimumAvailability ? availableCondition : unavailableCondition, nowMs);
 }
 
 /**
@@ -160,7 +160,7 @@ function updateProgressing(
   if (hasProgressed(deployment.status ?? {}, newStatus))
     return renewCondition(newStatus, progressCondition('True', 'ReplicaSetUpdated', 'is progressing'), nowMs);
   if ((msUntilDeadline(deployment, nowMs) ?? 0) < 0)
-    return ensureCondition(newStatus, progressCondition('False', timedOut, 'has timed out progressing'), nowMs);
+    return ensureCondition(newStatus, progressCondition('False', timedOutReason, 'has timed out progressing'), nowMs);
   return newStatus;
 }
 
@@ -175,7 +175,7 @@ function hasProgressed(oldStatus: DeploymentStatus, newStatus: DeploymentStatus)
 /** Returns the time until the rollout counts as stuck, or undefined if no deadline is running. */
 export function msUntilDeadline({ spec, status }: Deployment, nowMs: number): number | undefined {
   const { reason, lastUpdateTime } = findCondition(status, progressingType) ?? {};
-  if (lastUpdateTime === undefined || reason === completedReason || reason === timedOut) return undefined;
+  if (lastUpdateTime === undefined || reason === completedReason || reason === timedOutReason) return undefined;
   return Date.parse(lastUpdateTime) + (spec?.progressDeadlineSeconds ?? 600) * 1000 - nowMs;
 }
 

@@ -16,14 +16,14 @@ import { isFinished } from '../../pods.js';
 import { currentSetOf, metadataWithRevision } from './deployment-revisions.js';
 import { planRollback } from './deployment-rollback.js';
 import { isScaling, planRollout, scaleProportionally } from './deployment-rollout.js';
-import { pruneOldReplicaSets, createReplicaSet, scale, syncCurrentSet } from './deployment-sets.js';
+import { pruneOldReplicaSets, createReplicaSet, scaleReplicaSet, syncCurrentSet } from './deployment-sets.js';
 import {
   statusWithCounts,
   msUntilDeadline,
   isComplete,
   computeRolloutStatus,
   type DeploymentReplicaSets,
-  withPauseAndStart,
+  withInitialProgress,
   withProgress,
 } from './deployment-status.js';
 
@@ -61,17 +61,17 @@ async function reconcile(
   key: string,
   callContext: CallContext,
 ): Promise<ReconcileResult | undefined> {
-  const stored = context.informer<Deployment>(deploymentKind).get(key);
-  if (stored?.spec === undefined) return undefined;
-  const sets = await claimSets(context, stored, callContext);
+  const cachedDeployment = context.informer<Deployment>(deploymentKind).get(key);
+  if (cachedDeployment?.spec === undefined) return undefined;
+  const sets = await claimSets(context, cachedDeployment, callContext);
   const nowMs = context.world.clock.nowMs();
-  const deployment = withPauseAndStart(stored, sets.currentSet, nowMs);
+  const deployment = withInitialProgress(cachedDeployment, sets.currentSet, nowMs);
   const mayAdvanceRollout =
-    stored.metadata.deletionTimestamp === undefined && (await syncReplicas(context, deployment, sets, callContext));
-  const rollback = mayAdvanceRollout ? planRollback(stored, sets) : undefined;
+    cachedDeployment.metadata.deletionTimestamp === undefined && (await syncReplicas(context, deployment, sets, callContext));
+  const rollback = mayAdvanceRollout ? planRollback(cachedDeployment, sets) : undefined;
   if (rollback !== undefined) {
     await context.client.for<Deployment>(deploymentKind).update(rollback.next, callContext);
-    context.events.record(stored, rollback.event);
+    context.events.record(cachedDeployment, rollback.event);
     return undefined;
   }
   const next = mayAdvanceRollout
@@ -83,7 +83,7 @@ async function reconcile(
       };
   // The revision is written with the status, because changing the annotation through the status subresource
   // does not increase the generation.
-  if (next.metadata !== stored.metadata || !sameStatus(deploymentKind, next.status, stored.status))
+  if (next.metadata !== cachedDeployment.metadata || !sameStatus(deploymentKind, next.status, cachedDeployment.status))
     await context.client.for<Deployment>(deploymentKind).updateStatus(next, callContext);
   const remainingMs = mayAdvanceRollout ? msUntilDeadline(next, nowMs) : undefined;
   return remainingMs === undefined ? undefined : { requeueAfterMs: Math.max(0, remainingMs) + 1_000 };
@@ -120,7 +120,7 @@ async function syncReplicas(
   const all = currentSet === undefined ? oldSets : [...oldSets, currentSet];
   const isPaused = deployment.spec?.paused === true;
   const steps = isPaused || isScaling(deployment, all) ? scaleProportionally(deployment, all, currentSet) : [];
-  for (const step of steps) await scale(context, deployment, step, callContext);
+  for (const step of steps) await scaleReplicaSet(context, deployment, step, callContext);
   if (isPaused) await pruneOldReplicaSets(context, deployment, oldSets, callContext);
   return !isPaused && steps.length === 0;
 }
@@ -143,7 +143,7 @@ async function advanceRollout(
     deployment = withProgress(deployment, { status: 'True', reason: 'NewReplicaSetCreated', message }, nowMs);
   }
   for (const step of planRollout(deployment, currentSet, oldSets, waitsForOldPods))
-    await scale(context, deployment, step, callContext);
+    await scaleReplicaSet(context, deployment, step, callContext);
   // Delete old sets only after the rollout, because an undo may need the previous set.
   if (isComplete(deployment, deployment.status)) await pruneOldReplicaSets(context, deployment, oldSets, callContext);
   const status = computeRolloutStatus(deployment, { currentSet, oldSets }, nowMs);

@@ -97,9 +97,9 @@ class ReplicaManager<T extends ReplicaSetLike> {
     }
     // Check the expectations before reading the pods. An event in between can then only delay an
     // action, never cause a duplicate.
-    const waitMs = this.#expectations.waitMs(key, world.clock.monotonicMs());
-    const settled = waitMs === 0;
-    if (!settled) this.#queue.addAfter(key, waitMs);
+    const expectationsWaitMs = this.#expectations.remainingMs(key, world.clock.monotonicMs());
+    const expectationsSatisfied = expectationsWaitMs === 0;
+    if (!expectationsSatisfied) this.#queue.addAfter(key, expectationsWaitMs);
     const activePods = await claimObjects<Pod>(
       this.#context,
       {
@@ -111,7 +111,7 @@ class ReplicaManager<T extends ReplicaSetLike> {
       },
       callContext,
     );
-    const mayScale = settled && set.metadata.deletionTimestamp === undefined;
+    const mayScale = expectationsSatisfied && set.metadata.deletionTimestamp === undefined;
     const failure = mayScale ? await this.#manageReplicas(key, set, activePods, callContext) : undefined;
     const minReadySeconds = set.spec.minReadySeconds ?? 0;
     const nowMs = world.clock.nowMs();
@@ -184,7 +184,7 @@ class ReplicaManager<T extends ReplicaSetLike> {
       fullyLabeledReplicas: activePods.filter(isFullyLabeled).length,
       readyReplicas: activePods.filter(isReady).length,
       availableReplicas: available,
-      ...this.#terminating(set),
+      ...this.#countTerminating(set),
       observedGeneration: set.metadata.generation ?? 0,
       ...(conditions.length === 0 ? {} : { conditions }),
     };
@@ -192,14 +192,14 @@ class ReplicaManager<T extends ReplicaSetLike> {
     await this.#context.client.for<T>(this.#replicaKind.kind).updateStatus({ ...set, status }, callContext);
   }
 
-  #terminating({ metadata: { namespace, uid } }: T): Pick<ReplicaSetStatus, 'terminatingReplicas'> {
+  #countTerminating({ metadata: { namespace, uid } }: T): Pick<ReplicaSetStatus, 'terminatingReplicas'> {
     const isFeatureEnabled = hasFeature(this.#context.world, 'DeploymentReplicaSetTerminatingReplicas');
     if (!isFeatureEnabled || this.#replicaKind.kind !== replicaSetKind) return {};
     const pods = this.#context.informer<Pod>(podKind).inNamespace(namespace);
-    const terminating = pods.filter(
+    const terminatingPods = pods.filter(
       (pod) => isTerminating(pod) && !isFinished(pod) && controllerOf(pod)?.uid === uid,
     );
-    return { terminatingReplicas: terminating.length };
+    return { terminatingReplicas: terminatingPods.length };
   }
 
   /**

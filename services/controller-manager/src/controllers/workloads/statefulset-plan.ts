@@ -92,22 +92,22 @@ export function planStatefulSet(
 }
 
 /** Deletes pods of other revisions, highest ordinal first, but at most as many as may be unavailable. */
-function planUpdate(set: StatefulSet, layout: SlotLayout, update: string, nowMs: number): Step[] {
+function planUpdate(set: StatefulSet, layout: SlotLayout, updateRevision: string, nowMs: number): Step[] {
   const { type, rollingUpdate } = set.spec?.updateStrategy ?? {};
   if (type === 'OnDelete') return [];
   const startOrdinal = set.spec?.ordinals?.start ?? 0;
   const partition = startOrdinal + (rollingUpdate?.partition ?? 0);
-  const total = set.spec?.replicas ?? 1;
-  const maxUnavailable = Math.max(1, resolvePercent(rollingUpdate?.maxUnavailable ?? 1, total, Math.ceil));
-  let unavailable = 0;
+  const replicas = set.spec?.replicas ?? 1;
+  const maxUnavailable = Math.max(1, resolvePercent(rollingUpdate?.maxUnavailable ?? 1, replicas, Math.ceil));
+  let unavailableCount = 0;
   const steps: Step[] = [];
   for (const { ordinal, pod } of [...layout.slots].reverse()) {
-    if (ordinal < partition || pod === undefined || unavailable >= maxUnavailable) break;
-    const isUpdated = pod.metadata.labels?.[revisionHashLabel] === update;
+    if (ordinal < partition || pod === undefined || unavailableCount >= maxUnavailable) break;
+    const isUpdated = pod.metadata.labels?.[revisionHashLabel] === updateRevision;
     if (!isUpdated && isActive(pod)) {
       steps.push({ do: 'delete', pod });
-      unavailable += 1;
-    } else if (!isAvailable(set, pod, nowMs)) unavailable += 1;
+      unavailableCount += 1;
+    } else if (!isAvailable(set, pod, nowMs)) unavailableCount += 1;
   }
   return steps;
 }

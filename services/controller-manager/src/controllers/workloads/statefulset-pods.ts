@@ -50,7 +50,7 @@ export function buildStatefulPod(
  * Runs an action on a pod and records its Event. Rethrows errors, so that the controller does not proceed to
  * the next pod.
  */
-async function withEvent(
+async function runAndRecordEvent(
   context: ControllerContext,
   {
     set,
@@ -85,7 +85,7 @@ export function createStatefulPod(
   { pod, ordinal }: FilledSlot,
   callContext: CallContext,
 ): Promise<void> {
-  return withEvent(context, { set, pod, verb: 'Create' }, callContext, async () => {
+  return runAndRecordEvent(context, { set, pod, verb: 'Create' }, callContext, async () => {
     await ensureClaims(context, set, ordinal, callContext);
     const timeMs = context.tracer?.nowMs();
     const createdPod = await context.client.for<Pod>(podKind).create(pod, callContext);
@@ -105,7 +105,7 @@ export async function repairStatefulPod(
   const hasNewOwners = await syncClaimOwners(context, set, slot, false, callContext);
   if (!hasNewOwners && labels?.[podNameLabel] === name) return;
   const patch = { metadata: { uid, labels: { [podNameLabel]: name, [podIndexLabel]: String(ordinal) } } };
-  await withEvent(context, { set, pod, verb: 'Update' }, callContext, () =>
+  await runAndRecordEvent(context, { set, pod, verb: 'Update' }, callContext, () =>
     context.client.for(podKind).patch({ namespace, name }, 'merge', patch, callContext),
   );
 }
@@ -117,7 +117,7 @@ export function deleteStatefulPod(
   callContext: CallContext,
 ): Promise<void> {
   const { namespace, name, uid } = pod.metadata;
-  return withEvent(context, { set, pod, verb: 'Delete' }, callContext, () =>
+  return runAndRecordEvent(context, { set, pod, verb: 'Delete' }, callContext, () =>
     context.client.for(podKind).delete({ namespace, name }, { preconditions: { uid } }, callContext),
   );
 }

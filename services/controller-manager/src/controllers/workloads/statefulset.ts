@@ -77,8 +77,8 @@ async function reconcile(
     expectations.forget(key);
     return undefined;
   }
-  const waitMs = expectations.waitMs(key, context.world.clock.monotonicMs());
-  if (waitMs > 0) return { requeueAfterMs: waitMs };
+  const expectationsWaitMs = expectations.remainingMs(key, context.world.clock.monotonicMs());
+  if (expectationsWaitMs > 0) return { requeueAfterMs: expectationsWaitMs };
   const pods = await claimObjects<Pod>(
     context,
     {
@@ -114,8 +114,8 @@ async function reconcile(
     ...Object.values(revisionNames),
     ...pods.map((pod) => pod.metadata.labels?.[revisionHashLabel]),
   ]);
-  const unused = all.filter(({ metadata }) => !usedRevisions.has(metadata.name));
-  await truncateHistory(context, set, { unused, counted: unused.length }, callContext);
+  const unusedRevisions = all.filter(({ metadata }) => !usedRevisions.has(metadata.name));
+  await truncateHistory(context, set, { unusedRevisions, counted: unusedRevisions.length }, callContext);
   const minReadySeconds = set.spec.minReadySeconds ?? 0;
   const availableInMs = pods.flatMap((pod) => availability(pod, minReadySeconds, nowMs).availableInMs ?? []);
   if (availableInMs.length > 0) queue.addAfter(key, Math.min(...availableInMs) + 50);
@@ -194,19 +194,19 @@ async function writeStatus(
   const { replicas = 1, minReadySeconds = 0, updateStrategy } = set.spec ?? {};
   const nowMs = context.world.clock.nowMs();
   const ready = pods.filter((pod) => pod.status?.phase === 'Running' && isReady(pod));
-  const updated = countPodsAtRevision(pods, updateRevision);
+  const updatedCount = countPodsAtRevision(pods, updateRevision);
   const mayComplete =
     updateStrategy?.type !== 'OnDelete' || hasFeature(context.world, 'OnDeleteCurrentRevision');
   // The update becomes the current revision when all pods have it and are ready.
-  const isUpdateComplete = mayComplete && updated >= replicas && ready.length >= replicas;
+  const isUpdateComplete = mayComplete && updatedCount >= replicas && ready.length >= replicas;
   const status: StatefulSetStatus = {
     ...set.status,
     observedGeneration: set.metadata.generation ?? 0,
     replicas: pods.length,
     readyReplicas: ready.length,
     availableReplicas: ready.filter((pod) => availability(pod, minReadySeconds, nowMs).available).length,
-    currentReplicas: isUpdateComplete ? updated : countPodsAtRevision(pods, currentRevision),
-    updatedReplicas: updated,
+    currentReplicas: isUpdateComplete ? updatedCount : countPodsAtRevision(pods, currentRevision),
+    updatedReplicas: updatedCount,
     currentRevision: isUpdateComplete ? updateRevision : currentRevision,
     updateRevision,
     collisionCount,

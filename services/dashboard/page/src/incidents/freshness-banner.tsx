@@ -3,7 +3,7 @@ import type { Freshness } from '@kubelab/history/incidents';
 import type { ReadonlySignal } from '@preact/signals';
 import { ageText } from '../model/format.js';
 import { nowMs } from '../objects/clock.js';
-import { tab } from '../tab/tab.js';
+import { browserCluster } from '../tab/tab.js';
 import { Banner } from '../ui/banner.js';
 
 /** Data older than this counts as stale. Incidents are normally polled at least every two seconds. */
@@ -21,13 +21,13 @@ export function FreshnessBanner(props: {
 }) {
   const { freshness, receivedAtMs, error } = props;
   if (receivedAtMs.value === undefined) return null;
-  const waitedMs = nowMs.value - receivedAtMs.value;
+  const sinceReceivedMs = nowMs.value - receivedAtMs.value;
   // Skip the age check for an in-browser cluster: its clock can run fast, which would make fresh data look
   // stale.
-  if (error || (waitedMs > staleAfterMs && tab.value === undefined))
+  if (error || (sinceReceivedMs > staleAfterMs && browserCluster.value === undefined))
     return (
       <Banner tone="warn" title="Incidents are not up to date.">
-        This data is {ageText(waitedMs + (freshness?.ageMs ?? 0))} old:{' '}
+        This data is {ageText(sinceReceivedMs + (freshness?.ageMs ?? 0))} old:{' '}
         {error || 'history-0 has not responded yet'}.
       </Banner>
     );

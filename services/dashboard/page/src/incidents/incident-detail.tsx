@@ -17,9 +17,9 @@ const refreshMsByState = { ongoing: 500, recovered: 1_000, resolved: 2_000, unkn
 
 // These styles are shared with the "Save as HTML" export. They use a constructed sheet, because the
 // dashboard's content security policy forbids a style element.
-const sheet = new CSSStyleSheet();
-sheet.replaceSync(incidentStyles);
-document.adoptedStyleSheets = [...document.adoptedStyleSheets, sheet];
+const styleSheet = new CSSStyleSheet();
+styleSheet.replaceSync(incidentStyles);
+document.adoptedStyleSheets = [...document.adoptedStyleSheets, styleSheet];
 
 /** Shows an incident, and appends new steps. With the id `last`, it switches to each new incident. */
 export function IncidentDetail({ id }: { readonly id: string }) {

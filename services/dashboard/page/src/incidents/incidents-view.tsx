@@ -1,4 +1,4 @@
-import { route, segments } from '../router.js';
+import { route, pathSegments } from '../router.js';
 import { session } from '../session.js';
 import { Notice } from '../ui/notice.js';
 import { IncidentDetail } from './incident-detail.js';
@@ -13,6 +13,6 @@ export default function IncidentsView() {
         You are {session.value?.user}, and this user is not in the group <code>kubelab:operators</code>.
       </Notice>
     );
-  const [id] = segments(route.value.path, '/incidents');
+  const [id] = pathSegments(route.value.path, '/incidents');
   return id === undefined ? <IncidentTable /> : <IncidentDetail key={id} id={id} />;
 }

@@ -26,28 +26,28 @@ export function useHistoryQuery<Result>(
   const error = useSignal<QueryState<Result>['error']>(undefined);
   const receivedMs = useSignal<number | undefined>(undefined);
   useEffect(() => {
-    const stop = new AbortController();
+    const abortController = new AbortController();
     let timer: number | undefined;
     const poll = async () => {
       let waitMs = retryMs;
       try {
         if (!document.hidden) {
-          const newResponse = await queryHistory<Result>(method, request, stop.signal);
+          const newResponse = await queryHistory<Result>(method, request, abortController.signal);
           if (JSON.stringify(newResponse) !== JSON.stringify(response.peek())) response.value = newResponse;
           receivedMs.value = clusterNowMs();
           error.value = undefined;
           waitMs = pollDelayMs(newResponse);
         }
       } catch (failure) {
-        if (stop.signal.aborted) return;
+        if (abortController.signal.aborted) return;
         if (!(failure instanceof ApiError || failure instanceof TypeError)) throw failure;
         error.value = failure;
       }
-      if (!stop.signal.aborted) timer = setTimeout(poll, waitMs);
+      if (!abortController.signal.aborted) timer = setTimeout(poll, waitMs);
     };
     void poll();
     return () => {
-      stop.abort();
+      abortController.abort();
       clearTimeout(timer);
     };
   }, [method, JSON.stringify(request)]);

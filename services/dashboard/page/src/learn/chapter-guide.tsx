@@ -3,10 +3,10 @@ import { navigate, link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { chapters, courseTexts } from './chapters.js';
 import { ChapterLookupContext, Markdown } from './markdown.js';
-import { guidePathSegments, turnTo } from './open-guide.js';
+import { guidePathSegments, goToGuidePage } from './open-guide.js';
 import { markCompleted } from './progress.js';
 import { PageIndicator, Pager, Slide } from './slide.js';
-import { useStage } from './stage.js';
+import { useIllustration } from './stage.js';
 
 /** Shows a course chapter, one section per page. For example, `/course/NAME/2` shows the second section. */
 export default function ChapterGuide() {
@@ -15,21 +15,21 @@ export default function ChapterGuide() {
   const chapter = courseTexts.get(name);
   const section = chapter?.sections[page - 1];
   const isLastPage = page === chapter?.sections.length;
-  useStage(section?.stage ?? {}, `${name}/${page}`);
+  useIllustration(section?.stage ?? {}, `${name}/${page}`);
   useEffect(() => {
     if (isLastPage) markCompleted('chapter', name);
   }, [name, isLastPage]);
   if (chapter === undefined || section === undefined) return <Notice title="The course has no such page" />;
   const chapterIndex = chapters.indexOf(chapter);
   const [previousChapter, nextChapter] = chapterIndex < 0 ? [] : [chapters[chapterIndex - 1], chapters[chapterIndex + 1]];
-  const show =
+  const navigateTo =
     (chapterName: string | undefined, pageNumber = 1) =>
     () =>
-      chapterName === undefined ? navigate('#/course') : turnTo(link('/course', chapterName, String(pageNumber)));
+      chapterName === undefined ? navigate('#/course') : goToGuidePage(link('/course', chapterName, String(pageNumber)));
   const footer = (
     <Pager
-      onBack={page > 1 ? show(name, page - 1) : show(previousChapter?.name, previousChapter?.sections.length)}
-      onNext={isLastPage ? show(nextChapter?.name) : show(name, page + 1)}
+      onBack={page > 1 ? navigateTo(name, page - 1) : navigateTo(previousChapter?.name, previousChapter?.sections.length)}
+      onNext={isLastPage ? navigateTo(nextChapter?.name) : navigateTo(name, page + 1)}
       nextLabel={!isLastPage ? 'Next' : nextChapter === undefined ? 'All chapters' : 'Next chapter'}
     >
       <PageIndicator page={page} pageCount={chapter.sections.length} />

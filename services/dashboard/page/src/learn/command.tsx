@@ -1,6 +1,6 @@
 import { splitComment } from '@kubelab/chaos';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { tab } from '../tab/tab.js';
+import { browserCluster } from '../tab/tab.js';
 import { copyText } from '../ui/clipboard.js';
 import { guidePath } from './open-guide.js';
 import {
@@ -11,7 +11,7 @@ import {
   type StepState,
   shownSteps,
   stateOf,
-  tools,
+  guideTools,
 } from './steps.js';
 
 const actionLabels: Readonly<Record<StepState, string>> = {
@@ -32,16 +32,16 @@ export function Command(props: {
   readonly lesson?: number;
 }) {
   const { text, copyOnly = false, lesson = 0 } = props;
-  if (copyOnly || tab.value === undefined) return <CopyButton text={text} />;
+  if (copyOnly || browserCluster.value === undefined) return <CopyButton text={text} />;
   return <RunButton text={text} page={`${guidePath.value} ${lesson}`} />;
 }
 
 function CopyButton({ text }: { readonly text: string }) {
-  const [actionLabel, setAction] = useState('Copy');
+  const [actionLabel, setActionLabel] = useState('Copy');
   const copy = async (button: HTMLElement) => {
-    if (await copyText(splitComment(text).line)) return setAction('Copied');
+    if (await copyText(splitComment(text).line)) return setActionLabel('Copied');
     getSelection()?.selectAllChildren(button.querySelector('span') ?? button);
-    setAction('Press Ctrl+C');
+    setActionLabel('Press Ctrl+C');
   };
   return (
     <button type="button" class="command" onClick={(event) => void copy(event.currentTarget)}>
@@ -73,7 +73,7 @@ function RunButton({ page, text }: Step) {
   const runCommand = () => {
     wasClicked.current = true;
     clickedSteps.add(step);
-    tools.value?.run(splitComment(text).line);
+    guideTools.value?.run(splitComment(text).line);
   };
   return (
     <>
@@ -81,7 +81,7 @@ function RunButton({ page, text }: Step) {
         type="button"
         class="command"
         data-state={state}
-        disabled={tools.value === undefined}
+        disabled={guideTools.value === undefined}
         onClick={runCommand}
       >
         <CommandLabel text={text} actionLabel={actionLabels[state]} />

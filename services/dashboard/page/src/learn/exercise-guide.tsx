@@ -10,10 +10,10 @@ import type { ComponentChildren } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { clockSpeed } from '../cluster-clock.js';
 import { link } from '../router.js';
-import { tab } from '../tab/tab.js';
+import { browserCluster } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
-import { Paragraphs, formatTopicAndLevel, WithCode } from './exercise-text.js';
+import { Paragraphs, formatTopicAndLevel, TextWithCode } from './exercise-text.js';
 import {
   activityLabel,
   checkingLabel,
@@ -28,8 +28,8 @@ import {
 import { MaterialLoader } from './material.js';
 import { guidePathSegments } from './open-guide.js';
 import { Callout, Slide } from './slide.js';
-import { useStage } from './stage.js';
-import { tools } from './steps.js';
+import { useIllustration } from './stage.js';
+import { guideTools } from './steps.js';
 
 /**
  * The side panel of a troubleshooting exercise: its introduction or, once it has started, its hints, check
@@ -63,7 +63,7 @@ function ExerciseSlide(props: {
   readonly children: ComponentChildren;
 }) {
   const { exercise } = props;
-  useStage(exercise.topic === 'First steps' ? { show: ['pods', 'nodes', 'services'] } : {}, exercise.name);
+  useIllustration(exercise.topic === 'First steps' ? { show: ['pods', 'nodes', 'services'] } : {}, exercise.name);
   return (
     <Slide key={exercise.name} overline={formatTopicAndLevel(exercise)} title={exercise.title} page={0} footer={props.footer}>
       <blockquote class="callout callout-plain" aria-label="A user reports">
@@ -94,7 +94,7 @@ function ActionButton(props: {
   const [, name = ''] = guidePathSegments.value;
   const runAction = () => {
     // Resume first, because a paused cluster would not respond.
-    void tab.value?.resume();
+    void browserCluster.value?.resume();
     void runExerciseAction(props.action, name);
   };
   return (
@@ -192,7 +192,7 @@ function StartedExercise(props: {
       <Command text={`kubectl get all -n ${exerciseNamespace}`} />
       {hints.map((hint, index) => (
         <Callout key={index} class="exercise-hint">
-          <strong>Hint {index + 1}.</strong> <WithCode text={hint} run={tools.value?.run} />
+          <strong>Hint {index + 1}.</strong> <TextWithCode text={hint} run={guideTools.value?.run} />
         </Callout>
       ))}
       {solution === undefined ? null : (
@@ -212,14 +212,14 @@ function CheckResult({ check: { passed, goals } }: { readonly check: ExerciseChe
     <Callout class={`exercise-check callout-${passed ? 'good' : 'warn'}`}>
       <strong>{passed ? 'Solved.' : 'Not solved yet.'}</strong>
       <ul class="lab-steps">
-        {goals.map(({ text, met, saw }, index) => (
+        {goals.map(({ text, met, saw: observation }, index) => (
           <li key={index} class={`lab-step lab-${met ? 'passed' : 'failed'}`}>
             <span class="lab-mark" role="img" aria-label={met ? 'met' : 'not met'} />
             <span>
-              <WithCode text={text} />
-              {saw === undefined ? null : (
+              <TextWithCode text={text} />
+              {observation === undefined ? null : (
                 <span class="exercise-observation muted">
-                  Found: <WithCode text={saw} />
+                  Found: <TextWithCode text={observation} />
                 </span>
               )}
             </span>

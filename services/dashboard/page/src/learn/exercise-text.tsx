@@ -4,7 +4,7 @@ import type { ComponentChildren } from 'preact';
 /**
  * Shows text in which backticks mark code. If `run` is given, kubectl and kubelab commands become buttons.
  */
-export function WithCode(props: {
+export function TextWithCode(props: {
   readonly text: string;
   readonly run?: ((command: string) => void) | undefined;
   /** Renders the text outside the backticks. */
@@ -34,7 +34,7 @@ export function Paragraphs({ text }: { readonly text: string }) {
     <>
       {text.split(/\n\s*\n/).map((paragraph, index) => (
         <p key={index}>
-          <WithCode text={paragraph} />
+          <TextWithCode text={paragraph} />
         </p>
       ))}
     </>

@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { link } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { Catalog, CatalogEntries, type CatalogEntry } from './catalog.js';
-import { formatTopicAndLevel, WithCode } from './exercise-text.js';
+import { formatTopicAndLevel, TextWithCode } from './exercise-text.js';
 import { easiestFirst, followExercises, activeExercise, whyUnavailable } from './exercises.js';
 import { MaterialLoader } from './material.js';
 import { isCompleted, resetProgress } from './progress.js';
@@ -41,7 +41,7 @@ function toCatalogEntry(exercise: ExerciseSummary): CatalogEntry {
   return {
     href: link('/exercises', name),
     title,
-    text: <WithCode text={symptom} />,
+    text: <TextWithCode text={symptom} />,
     isDone: isCompleted('exercise', name),
     badges: (
       <>

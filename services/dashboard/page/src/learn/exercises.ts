@@ -10,7 +10,7 @@ import {
 } from '@kubelab/chaos';
 import { signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
-import { onRewind, tab } from '../tab/tab.js';
+import { onRewind, browserCluster } from '../tab/tab.js';
 import { markCompleted } from './progress.js';
 
 const chaosComponent = 'chaos-0';
@@ -54,7 +54,7 @@ export function easiestFirst(exercises: readonly ExerciseSummary[]): ExerciseSum
 
 /** Returns why the dashboard cannot start the exercise, or undefined. */
 export function whyUnavailable({ runsInTab, needsCommandLine }: ExerciseSummary): string | undefined {
-  if (tab.value !== undefined && !runsInTab) return 'needs a real cluster';
+  if (browserCluster.value !== undefined && !runsInTab) return 'needs a real cluster';
   return needsCommandLine ? 'must be started from the command line' : undefined;
 }
 
@@ -98,10 +98,10 @@ export async function runExerciseAction(action: ExerciseAction, name: string): P
  */
 async function* streamLatestMessages<Message>(method: string, params: object): AsyncGenerator<Message> {
   const inbox: { latest?: Message | undefined; end?: { error: string | undefined } } = {};
-  let wake = () => {};
+  let wakeReader = () => {};
   const receive = (update: typeof inbox) => {
     Object.assign(inbox, update);
-    wake();
+    wakeReader();
   };
   const closeStream = followStream<Message>(chaosComponent, method, params, {
     message: (latest) => receive({ latest }),
@@ -109,10 +109,10 @@ async function* streamLatestMessages<Message>(method: string, params: object): A
   });
   try {
     while (inbox.latest !== undefined || inbox.end === undefined) {
-      if (inbox.latest === undefined) await new Promise<void>((resolve) => (wake = resolve));
+      if (inbox.latest === undefined) await new Promise<void>((resolve) => (wakeReader = resolve));
       // Wait for the replayed events: the cluster's Web Worker responds to this call only after it has sent
       // them.
-      await tab.value?.openStreams();
+      await browserCluster.value?.openStreams();
       const { latest } = inbox;
       inbox.latest = undefined;
       if (latest !== undefined) yield latest;

@@ -2,9 +2,9 @@ import markdown from '../../../../../docs/course/first-steps.md?raw';
 import { navigate, link } from '../router.js';
 import { Markdown } from './markdown.js';
 import { parseChapter } from './model/chapter.js';
-import { guidePathSegments, turnTo } from './open-guide.js';
+import { guidePathSegments, goToGuidePage } from './open-guide.js';
 import { PageIndicator, Pager, Slide } from './slide.js';
-import { useStage } from './stage.js';
+import { useIllustration } from './stage.js';
 
 const { sections } = parseChapter('first-steps', markdown);
 
@@ -18,9 +18,9 @@ export default function FirstSteps() {
     sections.findIndex((_, index) => String(index) === guidePathSegments.value[1]),
   );
   const { title = '', blocks = [], stage = {} } = sections[page] ?? {};
-  useStage(stage, String(page));
+  useIllustration(stage, String(page));
   const isLastPage = page === sections.length - 1;
-  const turnPageBy = (offset: number) => () => turnTo(link('/start', String(page + offset)));
+  const turnPageBy = (offset: number) => () => goToGuidePage(link('/start', String(page + offset)));
   const footer = (
     <Pager
       onBack={page === 0 ? undefined : turnPageBy(-1)}

@@ -2,17 +2,17 @@ import type { LabSummary } from '@kubelab/chaos';
 import { useState } from 'preact/hooks';
 import { clockSpeed } from '../cluster-clock.js';
 import { navigate, link } from '../router.js';
-import { tab } from '../tab/tab.js';
+import { browserCluster } from '../tab/tab.js';
 import { Notice } from '../ui/notice.js';
 import { Command } from './command.js';
-import { WithCode } from './exercise-text.js';
+import { TextWithCode } from './exercise-text.js';
 import { labSlideIndex, labRun, submitLabPrediction, runningLab, startLab, stopLab } from './lab-run.js';
 import { LabSteps } from './lab-steps.js';
 import { MaterialLoader } from './material.js';
-import { type LabRun, type LabSlide, slidesOf } from './model/lab-slides.js';
+import { type LabRun, type LabSlide, buildSlides } from './model/lab-slides.js';
 import { guidePathSegments } from './open-guide.js';
 import { Callout, Pager, Slide } from './slide.js';
-import { TextWithPartNames, useStage } from './stage.js';
+import { TextWithPartNames, useIllustration } from './stage.js';
 
 /**
  * The side panel of a lab, a guided failure scenario. Shows the introduction or, once the lab has started,
@@ -32,7 +32,7 @@ export default function LabGuide() {
 }
 
 function LabNotFound({ name }: { readonly name: string }) {
-  if (tab.value === undefined) return <Notice title={`There is no lab '${name}'`} />;
+  if (browserCluster.value === undefined) return <Notice title={`There is no lab '${name}'`} />;
   return (
     <Notice title={`The lab '${name}' is not available in a browser tab`}>
       Some labs need kubelab installed on your machine.
@@ -41,7 +41,7 @@ function LabNotFound({ name }: { readonly name: string }) {
 }
 
 function LabIntro({ lab }: { readonly lab: LabSummary }) {
-  useStage(lab, lab.name);
+  useIllustration(lab, lab.name);
   const otherLab = runningLab.value;
   const createStartHandler = (stepwise: boolean) => (otherLab === undefined ? () => startLab(lab, { stepwise }) : undefined);
   const footer = (
@@ -66,23 +66,23 @@ function LabIntro({ lab }: { readonly lab: LabSummary }) {
 }
 
 function RunningLab({ run }: { readonly run: LabRun }) {
-  const [prediction, setExpected] = useState('');
-  const slides = slidesOf(run);
+  const [prediction, setPrediction] = useState('');
+  const slides = buildSlides(run);
   const page = labSlideIndex.value;
   const slide = slides[page];
   const lesson = slide?.kind === 'goal' ? undefined : slide?.lesson;
-  useStage({ ...run.lab, ...lesson }, String(page));
+  useIllustration({ ...run.lab, ...lesson }, String(page));
   if (slide === undefined) return null;
   const isLastSlide = page === slides.length - 1;
   // The lab pauses at its latest question until the learner continues.
   const awaitsPrediction = isLastSlide && slide.kind === 'question' && run.result === undefined;
   const submitPrediction = () => {
     void submitLabPrediction(prediction.trim());
-    setExpected('');
+    setPrediction('');
   };
-  const turn = (offset: number) => (slides[page + offset] === undefined ? undefined : () => (labSlideIndex.value += offset));
+  const turnPageBy = (offset: number) => (slides[page + offset] === undefined ? undefined : () => (labSlideIndex.value += offset));
   const footer = (
-    <Pager onBack={turn(-1)} onNext={awaitsPrediction ? submitPrediction : turn(1)} nextLabel={awaitsPrediction ? 'Continue' : 'Next'}>
+    <Pager onBack={turnPageBy(-1)} onNext={awaitsPrediction ? submitPrediction : turnPageBy(1)} nextLabel={awaitsPrediction ? 'Continue' : 'Next'}>
       <button type="button" class="button button-quiet" onClick={stopLab}>
         {run.result === undefined ? 'Stop the lab' : 'Start over'}
       </button>
@@ -101,7 +101,7 @@ function RunningLab({ run }: { readonly run: LabRun }) {
           aria-label="What do you expect?"
           placeholder="What do you expect?"
           value={prediction}
-          onInput={(event) => setExpected(event.currentTarget.value)}
+          onInput={(event) => setPrediction(event.currentTarget.value)}
           onKeyDown={({ key }) => key === 'Enter' && submitPrediction()}
         />
       ) : null}
@@ -147,7 +147,7 @@ function SlideBody({ slide, run }: { readonly slide: LabSlide; readonly run: Lab
         </p>
         {question === undefined ? null : (
           <p class="callout lab-question">
-            <WithCode text={question} />
+            <TextWithCode text={question} />
           </p>
         )}
       </>
@@ -181,5 +181,5 @@ function LabResult({ run: { result, error } }: { readonly run: LabRun }) {
 
 /** A text from lab.yaml. Backticks mark code, and component names highlight their boxes in the diagram. */
 function LabText({ text }: { readonly text: string }) {
-  return <WithCode text={text} renderText={(words) => <TextWithPartNames text={words} />} />;
+  return <TextWithCode text={text} renderText={(words) => <TextWithPartNames text={words} />} />;
 }

@@ -1,11 +1,11 @@
 import { type Grantor, grantTemporarily, type LabSummary, type ScenarioEvent } from '@kubelab/chaos';
 import { computed, signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
-import { onRewind, tab } from '../tab/tab.js';
+import { onRewind, browserCluster } from '../tab/tab.js';
 import { storedList } from '../ui/stored.js';
 import { announcedLab } from './lab-notice.js';
 import { requestErrorMessage } from './material.js';
-import { type LabRun, slidesOf, withEvent } from './model/lab-slides.js';
+import { type LabRun, buildSlides, applyLabEvent } from './model/lab-slides.js';
 import { markCompleted } from './progress.js';
 
 /**
@@ -61,7 +61,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
     {
       message: (event) => {
         if (isStopped) return;
-        updateRun((run) => withEvent(run, event));
+        updateRun((run) => applyLabEvent(run, event));
         if ('loan' in event && event.loan !== undefined)
           grantTemporarily(grantor, event.loan).catch((error: unknown) => isStopped || abortLab(error));
         if ('lesson' in event && labRun.value?.lessons.length === 1) labSlideIndex.value = 1;
@@ -69,7 +69,7 @@ export function startLab(lab: LabSummary, { stepwise }: { readonly stepwise: boo
         if (labRun.value?.result === 'passed') markCompleted('lab', lab.name);
       },
       closed: (error) => {
-        const isRewinding = tab.value?.phase.value.type === 'replaying';
+        const isRewinding = browserCluster.value?.phase.value.type === 'replaying';
         if (!isStopped && !isRewinding) markRunFailed(error ?? 'The lab stopped without a result.');
       },
     },
@@ -119,13 +119,13 @@ export async function rejoinLab(name: string, options: { readonly stepwise: bool
 }
 
 function restorePage(): void {
-  if (labRun.value !== undefined) labSlideIndex.value = Math.min(pageToRestore, slidesOf(labRun.value).length - 1);
+  if (labRun.value !== undefined) labSlideIndex.value = Math.min(pageToRestore, buildSlides(labRun.value).length - 1);
   if (labSlideIndex.value === pageToRestore) pageToRestore = 0;
 }
 
 // After the cluster is rewound, reset the lab only if it was not running at the target time. Otherwise keep
 // the current slide.
 onRewind(async () => {
-  const streams = await tab.value?.openStreams();
+  const streams = await browserCluster.value?.openStreams();
   if (!streams?.some(({ method }) => method === 'scenario.run')) stopLab();
 });

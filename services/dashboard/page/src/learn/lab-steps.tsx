@@ -1,5 +1,5 @@
 import { useEffect, useRef } from 'preact/hooks';
-import { type LabRun, type StepRow, stepRowsOf } from './model/lab-slides.js';
+import { type LabRun, type StepRow, buildStepRows } from './model/lab-slides.js';
 
 /**
  * Lists the lab steps with the given numbers, as one sentence each. Routine checks that have passed are
@@ -10,7 +10,7 @@ export function LabSteps({ stepNumbers, run }: { readonly stepNumbers: readonly 
   useEffect(() => {
     listRef.current?.querySelector('.lab-running')?.scrollIntoView({ block: 'nearest' });
   }, [stepNumbers.length]);
-  const { visibleRows, collapsedRows } = stepRowsOf(run, stepNumbers);
+  const { visibleRows, collapsedRows } = buildStepRows(run, stepNumbers);
   return (
     <>
       <ol class="lab-steps" aria-live="polite" ref={listRef}>

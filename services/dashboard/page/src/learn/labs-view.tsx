@@ -1,7 +1,7 @@
 import type { LabSummary } from '@kubelab/chaos';
 import { link } from '../router.js';
 import { Catalog, CatalogEntries, type CatalogEntry } from './catalog.js';
-import { WithCode } from './exercise-text.js';
+import { TextWithCode } from './exercise-text.js';
 import { runningLab } from './lab-run.js';
 import { MaterialLoader } from './material.js';
 import { isCompleted, resetProgress } from './progress.js';
@@ -25,7 +25,7 @@ function toCatalogEntry({ name, title, goal }: LabSummary): CatalogEntry {
   return {
     href: link('/labs', name),
     title,
-    text: <WithCode text={goal} />,
+    text: <TextWithCode text={goal} />,
     isDone: isCompleted('lab', name),
     badges: runningLab.value?.name === name ? <span class="badge badge-accent">running</span> : null,
   };

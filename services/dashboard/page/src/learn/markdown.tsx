@@ -4,12 +4,12 @@ import { type ComponentChildren, createContext } from 'preact';
 import { useContext, useState } from 'preact/hooks';
 import { scene } from '../live/topology/scene.js';
 import { link } from '../router.js';
-import { tab } from '../tab/tab.js';
+import { browserCluster } from '../tab/tab.js';
 import { Command } from './command.js';
-import { type Chapter, findDefinition, parseDirectives, isToken, plainText, sectionAt } from './model/chapter.js';
+import { type Chapter, findDefinition, parseDirectives, isToken, plainText, findSectionIndex } from './model/chapter.js';
 import { findDiagramPart } from './model/part-names.js';
 import { highlightHandlers, PartName, TextWithPartNames } from './stage.js';
-import { tools } from './steps.js';
+import { guideTools } from './steps.js';
 
 /** Provides the function that looks up a linked chapter by name. An empty name means the current chapter. */
 export const ChapterLookupContext = createContext((_name: string): Chapter | undefined => undefined);
@@ -42,11 +42,11 @@ function renderToken(token: Token): ComponentChildren {
     return token.ordered ? <ol start={Number(token.start)}>{items}</ol> : <ul>{items}</ul>;
   }
   const children = 'tokens' in token ? token.tokens?.map(renderToken) : undefined;
-  const Tag = tags.get(token.type);
+  const Tag = tagsByTokenType.get(token.type);
   return Tag === undefined ? (children ?? token.raw) : <Tag>{children}</Tag>;
 }
 
-const tags = new Map<string, 'p' | 'h3' | 'li' | 'strong' | 'em' | 'blockquote' | 'br'>([
+const tagsByTokenType = new Map<string, 'p' | 'h3' | 'li' | 'strong' | 'em' | 'blockquote' | 'br'>([
   ['paragraph', 'p'],
   ['heading', 'h3'],
   ['list_item', 'li'],
@@ -68,7 +68,7 @@ function CodeBlock({ code: { lang, text } }: { readonly code: Tokens.Code }) {
       {lines.map((line, index) => (
         <Command key={index} text={line} copyOnly={lang === 'bash'} />
       ))}
-      {lang === 'bash' && tab.value !== undefined ? (
+      {lang === 'bash' && browserCluster.value !== undefined ? (
         <p class="prose-note">These commands need kubelab installed on your machine.</p>
       ) : null}
     </div>
@@ -77,9 +77,9 @@ function CodeBlock({ code: { lang, text } }: { readonly code: Tokens.Code }) {
 
 /** Renders a `<!-- button: NAME -->` directive as a button that controls the in-browser cluster. */
 function ToolButton({ name }: { readonly name: string }) {
-  if (tab.value === undefined)
+  if (browserCluster.value === undefined)
     return <p class="prose-note">This works only with a cluster in a browser tab.</p>;
-  const button = tools.value?.buttons.get(name);
+  const button = guideTools.value?.buttons.get(name);
   return button === undefined ? null : (
     <button type="button" class="button button-primary" onClick={button.press}>
       {button.label}
@@ -124,18 +124,18 @@ function Link({ href, children }: { readonly href: string; readonly children: st
       </>
     );
   if (target.to !== 'chapter') return <a href={link(`/${target.to}s`, target.name)}>{children}</a>;
-  if (target.name === 'first-steps' && tab.value !== undefined) return <a href="#/start">{children}</a>;
+  if (target.name === 'first-steps' && browserCluster.value !== undefined) return <a href="#/start">{children}</a>;
   const chapter = findChapter(target.name);
   if (chapter === undefined) return <>{children}</>;
   const definition = chapter.name === 'glossary' ? findDefinition(chapter, target.heading) : undefined;
-  if (definition !== undefined) return <Term definition={definition}>{children}</Term>;
+  if (definition !== undefined) return <GlossaryTerm definition={definition}>{children}</GlossaryTerm>;
   return (
-    <a href={link('/course', chapter.name, String(sectionAt(chapter, target.heading) + 1))}>{children}</a>
+    <a href={link('/course', chapter.name, String(findSectionIndex(chapter, target.heading) + 1))}>{children}</a>
   );
 }
 
 /** A glossary term. A click shows the definition inline, without navigating away. */
-function Term({ definition, children }: { readonly definition: string; readonly children: string }) {
+function GlossaryTerm({ definition, children }: { readonly definition: string; readonly children: string }) {
   const [isOpen, setOpen] = useState(false);
   return (
     <>

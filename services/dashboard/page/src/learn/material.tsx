@@ -15,7 +15,7 @@ export function MaterialLoader<Result>(props: {
   readonly children: (response: Result) => ComponentChildren;
 }) {
   const [response, setResponse] = useState<Result | undefined>(undefined);
-  const [errorMessage, setProblem] = useState('');
+  const [errorMessage, setErrorMessage] = useState('');
   useEffect(() => {
     let isUnmounted = false;
     const load = async () => {
@@ -23,7 +23,7 @@ export function MaterialLoader<Result>(props: {
       try {
         setResponse(await callComponent<Result>('chaos-0', props.method, props.params));
       } catch (error) {
-        setProblem(requestErrorMessage(error));
+        setErrorMessage(requestErrorMessage(error));
         setTimeout(load, retryMs);
       }
     };

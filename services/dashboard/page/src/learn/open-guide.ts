@@ -26,7 +26,7 @@ route.subscribe(({ path }) => {
 });
 
 /** Shows another page of a guide. `target` is a result of link(). */
-export function turnTo(target: string): void {
+export function goToGuidePage(target: string): void {
   if (isGuideRoute.peek()) navigate(target, { replace: true });
   else storedPath.value = [target.slice(1)];
 }

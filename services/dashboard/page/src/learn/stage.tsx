@@ -3,14 +3,14 @@ import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { hoveredPart, scene } from '../live/topology/scene.js';
 import { navigate } from '../router.js';
-import { withPartNames } from './model/part-names.js';
+import { splitAtPartNames } from './model/part-names.js';
 import { guidePath, isGuideRoute } from './open-guide.js';
 
 /**
  * Applies a guide page's illustration: which parts the topology diagram shows and highlights, and which view
  * opens. Outside the guide's route, the diagram is not filtered.
  */
-export function useStage({ show, highlight, view }: Illustration, pageKey: string): void {
+export function useIllustration({ show, highlight, view }: Illustration, pageKey: string): void {
   const controlsDiagram = isGuideRoute.value;
   useLayoutEffect(() => {
     if (controlsDiagram) scene.value = { show, highlight };
@@ -52,7 +52,7 @@ export function PartName(props: { readonly part: string | undefined; readonly ch
 export function TextWithPartNames({ text }: { readonly text: string }) {
   return (
     <>
-      {withPartNames(text, scene.value).map((piece, index) => (
+      {splitAtPartNames(text, scene.value).map((piece, index) => (
         <PartName key={index} part={piece.part}>
           {piece.text}
         </PartName>

@@ -7,7 +7,7 @@ import { storedList } from '../ui/stored.js';
 import { type CommandRun, commandsMax, runsUntilInterrupted } from '../workbench/model/transcript.js';
 
 /** The terminal and controls of the in-browser cluster that guides can use. */
-interface Tools {
+interface GuideTools {
   run(line: string): void;
   readonly transcript: ReadonlySignal<readonly CommandRun[]>;
   /** The buttons that a guide can embed, by name. */
@@ -24,7 +24,7 @@ export interface Step {
 export type StepState = 'open' | 'running' | 'done' | 'missed';
 
 /** Set while the in-browser cluster is ready. */
-export const tools = signal<Tools | undefined>(undefined);
+export const guideTools = signal<GuideTools | undefined>(undefined);
 /** The steps of the open page, from top to bottom. */
 export const shownSteps = signal<readonly Step[]>([]);
 /** Steps that were clicked, and whose commands have not started yet. */
@@ -40,7 +40,7 @@ function attemptKey({ page, text }: Step, { id, line }: CommandRun): string {
 }
 
 export function runsOf(step: Step): CommandRun[] {
-  return tools.value?.transcript.value.filter((run) => attemptKeys.value.includes(attemptKey(step, run))) ?? [];
+  return guideTools.value?.transcript.value.filter((run) => attemptKeys.value.includes(attemptKey(step, run))) ?? [];
 }
 
 export function outputOf({ output }: CommandRun): string {
@@ -70,8 +70,8 @@ function evaluateRun(step: Step, run: CommandRun): StepState {
  * Makes the tools available to guides until the returned function is called. A typed command counts like a
  * clicked one.
  */
-export function registerTools(newTools: Tools): () => void {
-  tools.value = newTools;
+export function registerTools(newTools: GuideTools): () => void {
+  guideTools.value = newTools;
   let lastRunId = newTools.transcript.peek().at(-1)?.id ?? -1;
   // Drop attempts that a cluster rewind has undone, because new commands will reuse their IDs.
   attemptKeys.value = attemptKeys.value.filter((attempt) => Number.parseInt(attempt, 10) <= lastRunId);
@@ -87,6 +87,6 @@ export function registerTools(newTools: Tools): () => void {
   });
   return () => {
     unsubscribe();
-    tools.value = undefined;
+    guideTools.value = undefined;
   };
 }

@@ -1,7 +1,7 @@
 import { ageText } from '../model/format.js';
 import { quorumAt } from '../model/quorum.js';
 import { nowMs } from '../objects/clock.js';
-import { tab } from '../tab/tab.js';
+import { browserCluster } from '../tab/tab.js';
 import { Banner } from '../ui/banner.js';
 import { socketState, statesAtMs } from './live.js';
 import { memberStates, raftChangeCount, raftHistory, raftNowMs } from './raft/history.js';
@@ -13,7 +13,7 @@ const staleAfterMs = 10_000;
 export function ClusterBanner() {
   const ageMs = nowMs.value - (statesAtMs ?? nowMs.value);
   const isClosed = socketState.value === 'closed';
-  if (tab.value === undefined && statesAtMs !== undefined && (isClosed || ageMs > staleAfterMs))
+  if (browserCluster.value === undefined && statesAtMs !== undefined && (isClosed || ageMs > staleAfterMs))
     return (
       <Banner
         tone="warn"
@@ -25,13 +25,13 @@ export function ClusterBanner() {
   // Reading the signal redraws the banner whenever an etcd member reports its state.
   void raftChangeCount.value;
   const members = memberStates.value;
-  const { state, voters, quorumSize, missingVoters } = quorumAt(raftHistory, raftNowMs(), members);
+  const { state, voterCount, quorumSize, missingVoters } = quorumAt(raftHistory, raftNowMs(), members);
   const outageDescriptions = members
     .filter(
       (member) => missingVoters.includes(member.name) && (member.state === 'down' || member.state === 'silent'),
     )
     .map((member) => `${member.name} is ${member.state === 'down' ? 'down' : 'not responding'}`);
-  if (state === 'unknown' && outageDescriptions.length > 0 && outageDescriptions.length === voters)
+  if (state === 'unknown' && outageDescriptions.length > 0 && outageDescriptions.length === voterCount)
     return (
       <Banner tone="warn" title="Quorum unknown.">
         {outageDescriptions.join(', ')}.
@@ -39,10 +39,10 @@ export function ClusterBanner() {
     );
   if (state !== 'lost') return null;
   const reasons =
-    voters - outageDescriptions.length < quorumSize ? outageDescriptions : [...outageDescriptions, 'the running members cannot elect a leader'];
+    voterCount - outageDescriptions.length < quorumSize ? outageDescriptions : [...outageDescriptions, 'the running members cannot elect a leader'];
   return (
     <Banner tone="bad" title="Quorum lost.">
-      etcd needs {quorumSize} of {voters} members to accept writes: {reasons.join(', ')}.
+      etcd needs {quorumSize} of {voterCount} members to accept writes: {reasons.join(', ')}.
     </Banner>
   );
 }

@@ -4,7 +4,7 @@ import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import { signal } from '@preact/signals';
 import { clusterNowMs, setClusterClock } from '../cluster-clock.js';
 import { type Flow, FlowReader, type TrafficFrame } from '../model/flows.js';
-import { onRewind, tab } from '../tab/tab.js';
+import { onRewind, browserCluster } from '../tab/tab.js';
 import { type Socket, transport } from '../transport.js';
 import { addConnections } from './connections.js';
 
@@ -63,7 +63,7 @@ const raftListeners = new Set<RaftListener>();
 let flowReader = new FlowReader();
 let wantsContents = false;
 let socket: Socket | undefined;
-let watched: { readonly edge: readonly [string, string]; readonly listener: MessagesListener } | undefined;
+let edgeSubscription: { readonly edge: readonly [string, string]; readonly listener: MessagesListener } | undefined;
 
 /** Whether the cluster is known to have no component of this kind. */
 export function lacksComponent(kind: string): boolean {
@@ -86,11 +86,11 @@ export function onRaft(listener: RaftListener): () => void {
  */
 export function watchEdge(edge: readonly [string, string], listener: MessagesListener): () => void {
   const subscription = { edge, listener };
-  watched = subscription;
+  edgeSubscription = subscription;
   sendSubscription();
   return () => {
-    if (watched !== subscription) return;
-    watched = undefined;
+    if (edgeSubscription !== subscription) return;
+    edgeSubscription = undefined;
     sendSubscription();
   };
 }
@@ -104,29 +104,29 @@ export function setContentCapture(isWanted: boolean): void {
 
 function sendSubscription(): void {
   if (socket?.readyState === WebSocket.OPEN)
-    socket.send(JSON.stringify({ edge: watched?.edge ?? null, contents: wantsContents }));
+    socket.send(JSON.stringify({ edge: edgeSubscription?.edge ?? null, contents: wantsContents }));
 }
 
-export function startLive(): void {
+export function connectLiveData(): void {
   if (socket !== undefined) return;
   const newSocket = transport.openSocket('/dashboard/live');
   socket = newSocket;
   flowReader = new FlowReader();
   newSocket.addEventListener('open', () => {
     socketState.value = 'open';
-    if (watched !== undefined || wantsContents) sendSubscription();
+    if (edgeSubscription !== undefined || wantsContents) sendSubscription();
   });
   newSocket.addEventListener('message', ({ data }: MessageEvent<string>) => handleFrame(JSON.parse(data)));
   newSocket.addEventListener('close', () => {
     socket = undefined;
     socketState.value = 'closed';
-    setTimeout(startLive, reconnectMs);
+    setTimeout(connectLiveData, reconnectMs);
   });
 }
 
 function handleFrame(frame: Frame): void {
   // Synchronize with the server's clock, except for an in-browser cluster, whose Web Worker sets the clock.
-  if (frame.hello !== undefined && tab.peek() === undefined)
+  if (frame.hello !== undefined && browserCluster.peek() === undefined)
     setClusterClock({ nowMs: frame.hello.nowMs, speed: 1 });
   if (frame.states !== undefined) {
     statesAtMs = clusterNowMs();
@@ -139,11 +139,11 @@ function handleFrame(frame: Frame): void {
   }
   if (frame.raft !== undefined) for (const listener of raftListeners) listener(frame.raft);
   const { messages } = frame;
-  if (messages !== undefined && watched?.edge.join() === messages.edge.join())
-    watched.listener(messages.records);
+  if (messages !== undefined && edgeSubscription?.edge.join() === messages.edge.join())
+    edgeSubscription.listener(messages.records);
 }
 
 onRewind(() => {
   components.value = [];
-  startLive();
+  connectLiveData();
 });

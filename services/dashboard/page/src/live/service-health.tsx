@@ -1,7 +1,7 @@
 import { signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { clusterNowMs } from '../cluster-clock.js';
-import { servingOf } from '../model/empty-services.js';
+import { computeServiceReadiness } from '../model/empty-services.js';
 import { useSlices } from '../objects/cluster-feeds.js';
 import { updateActivity } from './happenings.js';
 
@@ -15,9 +15,9 @@ export const emptyServices = signal<readonly string[]>([]);
 export function ServiceHealth() {
   const sliceFeed = useSlices();
   useEffect(() => {
-    const serving = servingOf(sliceFeed?.items.items() ?? []);
-    emptyServices.value = [...serving.keys()].filter((service) => !serving.get(service));
-    updateActivity((activity) => activity.recordServices(serving, clusterNowMs()));
+    const hasEndpointsByService = computeServiceReadiness(sliceFeed?.items.items() ?? []);
+    emptyServices.value = [...hasEndpointsByService.keys()].filter((service) => !hasEndpointsByService.get(service));
+    updateActivity((activity) => activity.recordServices(hasEndpointsByService, clusterNowMs()));
   }, [sliceFeed?.version.value]);
   const { length: downCount } = emptyServices.value;
   return downCount === 0 ? null : (

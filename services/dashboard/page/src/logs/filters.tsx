@@ -16,7 +16,7 @@ interface Props {
 
 const minuteMs = 60_000;
 const minutesByPeriod = { '5 min': 5, '1 h': 60, '8 h': 480, '24 h': 1_440 };
-const sources = [
+const sourceOptions = [
   ['All', undefined],
   ['Pods', 'pods'],
   ['Components', 'components'],
@@ -28,9 +28,9 @@ const podFields = [
 ] as const;
 
 /** Searches for a text ignoring case, or for a regular expression. */
-export function Search({ viewState: { grep }, onChange }: Props) {
-  const [wantsPattern, setWantsPattern] = useState(false);
-  const plainText = wantsPattern ? undefined : fromSearchPattern(grep);
+export function SearchField({ viewState: { grep }, onChange }: Props) {
+  const [isRegexMode, setRegexMode] = useState(false);
+  const plainText = isRegexMode ? undefined : fromSearchPattern(grep);
   const text = plainText ?? grep ?? '';
   return (
     <search class="l-search">
@@ -40,7 +40,7 @@ export function Search({ viewState: { grep }, onChange }: Props) {
         <DraftInput
           value={text}
           placeholder={plainText === undefined ? '(?i)error|timeout' : 'Search, then press Enter'}
-          onChange={(typed) => onChange({ grep: plainText === undefined ? typed : toSearchPattern(typed) })}
+          onChange={(input) => onChange({ grep: plainText === undefined ? input : toSearchPattern(input) })}
         />
       </label>
       <label class="o-inline o-check">
@@ -48,7 +48,7 @@ export function Search({ viewState: { grep }, onChange }: Props) {
           type="checkbox"
           checked={plainText === undefined}
           onChange={({ currentTarget: { checked } }) => {
-            setWantsPattern(checked);
+            setRegexMode(checked);
             onChange({ grep: checked ? text : toSearchPattern(text) });
           }}
         />
@@ -74,13 +74,13 @@ export function PeriodButtons({ onChange }: Pick<Props, 'onChange'>) {
   );
 }
 
-export function Sources({ viewState, onChange }: Props) {
+export function SourceFilters({ viewState, onChange }: Props) {
   const kind = kindOfSources(viewState);
   return (
     <div class="o-bar l-sources">
       {session.value?.operator === true ? (
         <fieldset class="segments" aria-label="Sources">
-          {sources.map(([label, sourceKind]) => (
+          {sourceOptions.map(([label, sourceKind]) => (
             <button type="button" key={label} aria-pressed={kind === sourceKind} onClick={() => onChange({ of: sourceKind })}>
               {label}
             </button>

@@ -14,7 +14,7 @@ export function Histogram(props: {
   const { histogram, onSelect } = props;
   const { counts, fromMs, bucketMs } = histogram;
   /** `cursorBucket` is the bucket under the pointer, and `anchorBucket` is the bucket where a drag began. */
-  const [{ cursorBucket, anchorBucket }, setMarked] = useState<{ cursorBucket?: number; anchorBucket?: number | undefined }>({});
+  const [{ cursorBucket, anchorBucket }, setSelection] = useState<{ cursorBucket?: number; anchorBucket?: number | undefined }>({});
   const clamp = (bucket: number) => Math.max(0, Math.min(counts.length - 1, bucket));
   const bucketOf = (event: { clientX: number; currentTarget: Element }) => {
     const { left, width } = event.currentTarget.getBoundingClientRect();
@@ -23,8 +23,8 @@ export function Histogram(props: {
   const [firstBucket, lastBucket] =
     cursorBucket === undefined ? [0, counts.length - 1] : [Math.min(cursorBucket, anchorBucket ?? cursorBucket), Math.max(cursorBucket, anchorBucket ?? cursorBucket)];
   const period = periodOf(histogram, [firstBucket, lastBucket]);
-  const sum = counts.slice(firstBucket, lastBucket + 1).reduce((total, count) => total + count, 0);
-  const summary = `${countText(sum)} ${sum === 1 ? 'line' : 'lines'} from ${formatLogTime(period.sinceMs)} to ${formatLogTime(period.untilMs)}`;
+  const lineCount = counts.slice(firstBucket, lastBucket + 1).reduce((total, count) => total + count, 0);
+  const summary = `${countText(lineCount)} ${lineCount === 1 ? 'line' : 'lines'} from ${formatLogTime(period.sinceMs)} to ${formatLogTime(period.untilMs)}`;
   return (
     <figure class="l-histogram">
       <div
@@ -39,22 +39,22 @@ export function Histogram(props: {
         onPointerDown={(event) => {
           if (event.button !== 0) return;
           event.currentTarget.setPointerCapture(event.pointerId);
-          setMarked({ cursorBucket: bucketOf(event), anchorBucket: bucketOf(event) });
+          setSelection({ cursorBucket: bucketOf(event), anchorBucket: bucketOf(event) });
         }}
         onPointerMove={(event) => {
           const bucket = bucketOf(event);
-          setMarked((selection) => ({ ...selection, cursorBucket: bucket }));
+          setSelection((selection) => ({ ...selection, cursorBucket: bucket }));
         }}
         onPointerUp={(event) => {
           if (event.button === 0) onSelect(periodOf(histogram, [anchorBucket ?? bucketOf(event), bucketOf(event)]));
         }}
-        onPointerLeave={() => setMarked({})}
-        onBlur={() => setMarked({})}
+        onPointerLeave={() => setSelection({})}
+        onBlur={() => setSelection({})}
         onKeyDown={({ key, shiftKey }) => {
           const step = arrowSteps[key];
           if (key === 'Enter') onSelect(period);
           if (step === undefined) return;
-          setMarked({ cursorBucket: clamp((cursorBucket ?? counts.length) + step), anchorBucket: shiftKey ? (anchorBucket ?? cursorBucket) : undefined });
+          setSelection({ cursorBucket: clamp((cursorBucket ?? counts.length) + step), anchorBucket: shiftKey ? (anchorBucket ?? cursorBucket) : undefined });
         }}
       >
         <svg viewBox={`0 0 ${counts.length} ${height}`} preserveAspectRatio="none" aria-hidden="true">
@@ -68,7 +68,7 @@ export function Histogram(props: {
         <span>{formatLogTime(fromMs)}</span>
         <span>
           {cursorBucket === undefined
-            ? `${countText(sum)} in total, ${durationText(bucketMs)} per bar. Drag to select a time range`
+            ? `${countText(lineCount)} in total, ${durationText(bucketMs)} per bar. Drag to select a time range`
             : summary}
         </span>
         <span>{formatLogTime(histogramEndMs(histogram))}</span>

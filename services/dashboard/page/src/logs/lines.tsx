@@ -17,7 +17,7 @@ const overscanRows = 20;
 const rowCharactersMax = 1_000;
 const contextMs = 10_000;
 
-const sourceOf = ({ component, namespace, pod }: LogLine): LogViewState =>
+const sourceFilterOf = ({ component, namespace, pod }: LogLine): LogViewState =>
   component === undefined ? { namespace, pod } : { component };
 const sourceNameOf = ({ component, namespace, pod }: LogLine) => component ?? `${namespace}/${pod}`;
 
@@ -30,22 +30,22 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
   const listRef = useRef<HTMLDivElement>(null);
   const { height } = useSize(listRef);
   const scrollState = useRef({ firstNumber, top: 0, isAtEnd: true });
-  const [top, setTop] = useState(Number.POSITIVE_INFINITY);
-  const [openLine, setOpened] = useState<LogLine | undefined>(undefined);
+  const [scrollOffset, setScrollOffset] = useState(Number.POSITIVE_INFINITY);
+  const [openLine, setOpenLine] = useState<LogLine | undefined>(undefined);
   useLayoutEffect(() => {
     const element = listRef.current;
     if (element === null) return;
     const rowsAddedAbove = scrollState.current.firstNumber - firstNumber;
     // After older lines were loaded, scroll so that the newest of them are visible.
-    const shift = rowsAddedAbove * linePixels - (rowsAddedAbove > 0 ? height / 2 : 0);
+    const shiftPixels = rowsAddedAbove * linePixels - (rowsAddedAbove > 0 ? height / 2 : 0);
     const staysAtEnd = scrollState.current.isAtEnd && rowsAddedAbove <= 0 && openLine === undefined;
     if (staysAtEnd) element.scrollTop = element.scrollHeight;
-    else if (rowsAddedAbove !== 0) element.scrollTop = rowsAddedAbove > 0 ? shift : scrollState.current.top + shift;
+    else if (rowsAddedAbove !== 0) element.scrollTop = rowsAddedAbove > 0 ? shiftPixels : scrollState.current.top + shiftPixels;
     scrollState.current = { firstNumber, top: element.scrollTop, isAtEnd: staysAtEnd };
-    setTop(element.scrollTop);
+    setScrollOffset(element.scrollTop);
   }, [rows, height]);
-  const visible = Math.ceil(height / linePixels);
-  const firstRendered = Math.max(0, Math.min(Math.floor(top / linePixels), rows.length - visible) - overscanRows);
+  const visibleRowCount = Math.ceil(height / linePixels);
+  const firstRendered = Math.max(0, Math.min(Math.floor(scrollOffset / linePixels), rows.length - visibleRowCount) - overscanRows);
   return (
     <>
       <div
@@ -59,12 +59,12 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
         onScroll={({ currentTarget: { scrollTop, clientHeight, scrollHeight } }) => {
           scrollState.current.top = scrollTop;
           scrollState.current.isAtEnd = scrollTop + clientHeight >= scrollHeight - linePixels;
-          setTop(scrollTop);
+          setScrollOffset(scrollTop);
         }}
       >
         <div class="o-log-all" style={{ height: `${rows.length * linePixels}px` }}>
           <div style={{ transform: `translateY(${firstRendered * linePixels}px)` }}>
-            {rows.slice(firstRendered, firstRendered + visible + 2 * overscanRows).map((row, index) =>
+            {rows.slice(firstRendered, firstRendered + visibleRowCount + 2 * overscanRows).map((row, index) =>
               'gap' in row ? (
                 <div key={firstNumber + firstRendered + index} class="o-log-line l-gap">
                   <span class="l-time">{clockText(row.gap.timeMs)}</span> {gapText(row.gap)}
@@ -75,14 +75,14 @@ export function LogLineList(props: Pick<LogRows, 'rows' | 'firstNumber'> & { rea
                   line={row.line}
                   viewState={viewState}
                   isOpen={row.line === openLine}
-                  onOpen={setOpened}
+                  onOpen={setOpenLine}
                 />
               ),
             )}
           </div>
         </div>
       </div>
-      {openLine === undefined ? null : <LineDetails line={openLine} onClose={() => setOpened(undefined)} />}
+      {openLine === undefined ? null : <LineDetails line={openLine} onClose={() => setOpenLine(undefined)} />}
     </>
   );
 }
@@ -109,7 +109,7 @@ function Row(props: {
       </button>{' '}
       <a
         class="l-source"
-        href={logsLink(applyViewChanges(viewState, sourceOf(line)))}
+        href={logsLink(applyViewChanges(viewState, sourceFilterOf(line)))}
         title={`Only lines of ${sourceNameOf(line)}`}
       >
         {line.component ?? (viewState.pod === undefined ? line.pod : line.container)}
@@ -151,7 +151,7 @@ function LineDetails({ line, onClose }: { readonly line: LogLine; readonly onClo
       </header>
       <pre>{text}</pre>
       <footer>
-        <a href={logsLink({ ...sourceOf(line), ...contextPeriod })}>Surrounding lines from this source</a>
+        <a href={logsLink({ ...sourceFilterOf(line), ...contextPeriod })}>Surrounding lines from this source</a>
         <a href={logsLink(contextPeriod)}>Surrounding lines from all sources</a>
         {traceId === undefined ? null : <a href={logsLink({ traceId })}>All lines of the trace</a>}
         {namespace === undefined || pod === undefined ? null : (

@@ -7,7 +7,7 @@ import { navigate, route } from '../router.js';
 import { session } from '../session.js';
 import { CollapsibleFilters } from '../ui/collapsible-filters.js';
 import { Notice } from '../ui/notice.js';
-import { PeriodButtons, Search, Sources } from './filters.js';
+import { PeriodButtons, SearchField, SourceFilters } from './filters.js';
 import { Histogram } from './histogram.js';
 import { LogLineList } from './lines.js';
 import { applyViewChanges, kindOfSources, type LogViewState, logsLink, parseLogViewState } from './model/address.js';
@@ -31,7 +31,7 @@ export default function LogsView() {
       <header class="view-head">
         <h1>Logs</h1>
         <CollapsibleFilters values={Object.values(viewState)}>
-          <Search viewState={viewState} onChange={updateViewState} />
+          <SearchField viewState={viewState} onChange={updateViewState} />
           <span class="spacer" />
           <PeriodButtons onChange={updateViewState} />
           <label class="o-inline o-check">
@@ -44,7 +44,7 @@ export default function LogsView() {
             />
             <span>Follow</span>
           </label>
-          <Sources viewState={viewState} onChange={updateViewState} />
+          <SourceFilters viewState={viewState} onChange={updateViewState} />
         </CollapsibleFilters>
       </header>
       <Results key={logsLink({ ...viewState, paused: undefined })} viewState={viewState} />
@@ -55,16 +55,16 @@ export default function LogsView() {
 function Results({ viewState }: { readonly viewState: LogViewState }) {
   const { paused: _, ...filter } = viewState;
   const { log, histogram, error, readOlder } = useLog(filter, isFollowing(viewState));
-  const [isLoadingOlder, setReading] = useState(false);
+  const [isLoadingOlder, setLoadingOlder] = useState(false);
   if (log === undefined)
     return error === undefined ? <Spinner subject="the logs" /> : <ErrorNotice error={error} subject="The logs" />;
   const showOlder = async () => {
     // The row limit has been reached, so switch to the time range before the first line instead of adding
     // rows.
     if (log.olderCursor === undefined) return updateViewState({ untilMs: log.firstLineMs });
-    setReading(true);
+    setLoadingOlder(true);
     await readOlder();
-    setReading(false);
+    setLoadingOlder(false);
   };
   const lineCount = log.rows.filter((row) => 'line' in row).length;
   const gapCount = log.rows.length - lineCount;

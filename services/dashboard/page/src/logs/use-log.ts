@@ -13,9 +13,9 @@ const pollMs = 1_000;
  * polls for new lines. Retries after temporary errors.
  */
 export function useLog(filter: LogFilter, shouldFollow: boolean) {
-  const unmounted = useMemo(() => new AbortController(), []);
+  const abortController = useMemo(() => new AbortController(), []);
   const reader = useMemo(
-    () => new LogReader((query) => queryHistory<LogResponse>('logs', query, unmounted.signal), filter),
+    () => new LogReader((query) => queryHistory<LogResponse>('logs', query, abortController.signal), filter),
     [],
   );
   const [, setVersion] = useState(0);
@@ -28,7 +28,7 @@ export function useLog(filter: LogFilter, shouldFollow: boolean) {
       () => undefined,
       (cause: unknown) => (cause instanceof Error ? cause : new Error(String(cause))),
     );
-    if (!unmounted.signal.aborted) setError(failure);
+    if (!abortController.signal.aborted) setError(failure);
     return failure;
   };
   const loadNewData = async () => {
@@ -38,14 +38,14 @@ export function useLog(filter: LogFilter, shouldFollow: boolean) {
   };
   useEffect(() => {
     let hasPermanentError = false;
-    const stop = poll(async () => {
+    const stopPolling = poll(async () => {
       if (hasPermanentError || (reader.histogram !== undefined && !isFollowing.current)) return;
       const failure = await runAndRecordError(loadNewData);
       hasPermanentError = failure instanceof ApiError && [400, 401, 403].includes(failure.code);
     }, pollMs);
     return () => {
-      stop();
-      unmounted.abort();
+      stopPolling();
+      abortController.abort();
     };
   }, []);
   const readOlder = () => runAndRecordError(() => reader.readOlder().then(rerender));

@@ -4,7 +4,7 @@
 import type { EndpointSlice, Ingress, IngressBackend, Service } from '@kubelab/api';
 import { shortKey, systemServices } from '@kubelab/telemetry/connections';
 import type { PodCell } from '../objects/model/pods.js';
-import { type Scene, shows } from './scene.js';
+import { type Scene, showsAny } from './scene.js';
 
 export interface ServiceCard {
   /** `NAMESPACE/NAME` */
@@ -57,11 +57,11 @@ const ungroupedPodsMax = 6;
 /** Limits of the diagram. Within a row, pods that are not ready have priority. */
 const drawLimits = { rows: 200, pods: 2_000, podsPerRow: 1_000 };
 
-export function serviceCard({ metadata: { namespace = '', name }, spec }: Service): ServiceCard {
+export function toServiceCard({ metadata: { namespace = '', name }, spec }: Service): ServiceCard {
   return { key: `${namespace}/${name}`, namespace, selector: Object.entries(spec?.selector ?? {}) };
 }
 
-export function sliceCard({ metadata: { namespace, name, labels }, endpoints }: EndpointSlice): SliceCard {
+export function toSliceCard({ metadata: { namespace, name, labels }, endpoints }: EndpointSlice): SliceCard {
   return {
     key: `${namespace}/${name}`,
     service: `${namespace}/${labels?.['kubernetes.io/service-name']}`,
@@ -92,12 +92,12 @@ export function partsOfHeader({ kind, key }: RowHeader): string[] {
 
 /** Returns the rows that `show` selects: Ingresses, then Services, then other pods. */
 export function buildRows(application: Application, show: Scene['show']): Row[] {
-  const isShown = (header: RowHeader) => shows(show, partsOfHeader(header));
-  const system: readonly string[] = Object.values(systemServices);
+  const isShown = (header: RowHeader) => showsAny(show, partsOfHeader(header));
+  const systemServiceKeys: readonly string[] = Object.values(systemServices);
   const ingresses = application.ingresses.map((ingress): RowHeader => ({ kind: 'ingress', ...ingress }));
   const podsByLabelValue = indexByLabelValue(application.pods);
   const services = application.services
-    .filter(({ key }) => !system.includes(key))
+    .filter(({ key }) => !systemServiceKeys.includes(key))
     .map(
       (service): RowHeader => ({
         kind: 'service',
@@ -107,13 +107,13 @@ export function buildRows(application: Application, show: Scene['show']): Row[] 
           : endpointsOf(service, application)),
       }),
     );
-  const ungroupedPods = new Set(application.pods.filter((pod) => shows(show, partsOfPod(pod))));
+  const ungroupedPods = new Set(application.pods.filter((pod) => showsAny(show, partsOfPod(pod))));
   const rows: { headers: RowHeader[]; pods: PodCell[] }[] = [];
   const rowOfPod = new Map<PodCell, (typeof rows)[number]>();
   for (const header of [...ingresses, ...services].filter(isShown)) {
-    const shared = header.pods?.map((pod) => rowOfPod.get(pod)).find((row) => row !== undefined);
-    const row = shared ?? { headers: [], pods: [] };
-    if (shared === undefined) rows.push(row);
+    const sharedRow = header.pods?.map((pod) => rowOfPod.get(pod)).find((row) => row !== undefined);
+    const row = sharedRow ?? { headers: [], pods: [] };
+    if (sharedRow === undefined) rows.push(row);
     row.headers.push(header);
     for (const pod of header.pods ?? []) {
       if (!ungroupedPods.delete(pod)) continue;

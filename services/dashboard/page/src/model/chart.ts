@@ -33,7 +33,7 @@ export interface Chart {
 type MachineOf = (pod: PodCell) => string;
 
 /** Reduces a row to the counts on which the layout depends. */
-export function shapeOf({ headers, pods }: Row, machineOf: MachineOf, hasContainers: boolean): RowSize {
+export function rowSizeOf({ headers, pods }: Row, machineOf: MachineOf, hasContainers: boolean): RowSize {
   const podsPerMachine: Record<string, number> = Object.create(null);
   for (const name of pods.map(machineOf)) podsPerMachine[name] = (podsPerMachine[name] ?? 0) + 1;
   const containersMax = hasContainers ? Math.max(0, ...pods.map((pod) => pod.containers.length)) : 0;

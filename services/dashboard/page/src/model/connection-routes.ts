@@ -181,8 +181,8 @@ function exitCorners(stop: Stop, gutterX: number): Point[] {
 function entryCorners(stop: Stop, origin: Point, { from, gutterX }: { from: Stop; gutterX: number }): Point[] {
   const { box } = stop;
   const middle = middleOf(box);
-  const side = { x: box.x, y: middle.y };
-  const turn = (x: number, fromY: number, toY: number) => [
+  const leftEdge = { x: box.x, y: middle.y };
+  const verticalSegment = (x: number, fromY: number, toY: number) => [
     { x, y: fromY },
     { x, y: toY },
   ];
@@ -191,20 +191,20 @@ function entryCorners(stop: Stop, origin: Point, { from, gutterX }: { from: Stop
     case 'entrance':
       return [middle];
     case 'proxy':
-      if (isAdjacent(stop.machine)) return [side];
-      return [...turn(stop.machine.x - gap / 2, laneAboveMachine(stop.machine), middle.y), side];
+      if (isAdjacent(stop.machine)) return [leftEdge];
+      return [...verticalSegment(stop.machine.x - gap / 2, laneAboveMachine(stop.machine), middle.y), leftEdge];
     case 'head': {
       const y = from.kind === 'pod' ? middle.y + 8 : middle.y;
-      return [...turn(gutterX + 4, stop.box.band.y + laneHeight / 2, y), { x: box.x + box.width, y }];
+      return [...verticalSegment(gutterX + 4, stop.box.band.y + laneHeight / 2, y), { x: box.x + box.width, y }];
     }
     case 'pod': {
       const { band, machine } = stop.box;
-      if (isAdjacent(machine) && box.x === machine.x + railWidth) return [side];
+      if (isAdjacent(machine) && box.x === machine.x + railWidth) return [leftEdge];
       const laneY = band.y + laneHeight / 2;
       const isDirect = isAdjacent(machine) || laneY === laneAbovePod(box);
       return [
-        ...(isDirect ? [] : turn(railXOf(machine) + 6, laneY, laneAbovePod(box))),
-        ...turn(middle.x, laneAbovePod(box), box.y),
+        ...(isDirect ? [] : verticalSegment(railXOf(machine) + 6, laneY, laneAbovePod(box))),
+        ...verticalSegment(middle.x, laneAbovePod(box), box.y),
       ];
     }
   }

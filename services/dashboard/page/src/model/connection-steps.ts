@@ -16,7 +16,7 @@ export interface ConnectionStep {
   readonly isFailed?: boolean;
 }
 
-export function stepsOf({ questions: dnsQueries, hops }: Connection): ConnectionStep[] {
+export function buildConnectionSteps({ questions: dnsQueries, hops }: Connection): ConnectionStep[] {
   const [firstHop] = hops;
   // `afterMs` holds absolute times at first. The last line of this function makes them relative.
   const steps: ConnectionStep[] = dnsQueries.map(({ timeMs, server, type, name, answer: responseCode }) => ({
@@ -31,7 +31,7 @@ export function stepsOf({ questions: dnsQueries, hops }: Connection): Connection
     text: `connects from ${firstHop.source} to ${firstHop.destination}`,
   });
   for (const [hopIndex, hop] of hops.entries()) {
-    steps.push({ afterMs: hop.startMs, actor: hop.by, text: taskOf(hop) });
+    steps.push({ afterMs: hop.startMs, actor: hop.by, text: describeHop(hop) });
     for (const attempt of hop.attempts) {
       const { result, policy, name } = attempt;
       const afterMs = hop.startMs + attempt.afterMs;
@@ -51,11 +51,11 @@ export function stepsOf({ questions: dnsQueries, hops }: Connection): Connection
       steps.push({ afterMs, actor: subject, text: description, isFailed: result !== 'connected' });
     }
   }
-  const zeroMs = Math.min(...steps.map(({ afterMs }) => afterMs));
-  return steps.map((step) => ({ ...step, afterMs: step.afterMs - zeroMs }));
+  const firstStepAtMs = Math.min(...steps.map(({ afterMs }) => afterMs));
+  return steps.map((step) => ({ ...step, afterMs: step.afterMs - firstStepAtMs }));
 }
 
-function taskOf(hop: Hop): string {
+function describeHop(hop: Hop): string {
   const service = `Service ${shortKey(serviceOf(hop))}`;
   if (hop.role === 'load-balancer') return 'chooses a node';
   if (hasNextHop(hop)) return 'forwards the connection to the ingress controller';

@@ -3,7 +3,7 @@ import type { RaftElectionTimer } from '@kubelab/telemetry/recording';
 /** Enough for twenty minutes of five reports a second. */
 const reportsMax = 6_000;
 /** A report older than this is ignored, because the member may have been paused. */
-const validMs = 1_500;
+const reportAgeMsMax = 1_500;
 
 interface Report {
   readonly atMs: number;
@@ -30,7 +30,7 @@ export class ElectionTimers {
   timerAt(atMs: number): RaftElectionTimer | undefined {
     const index = this.#reports.findLastIndex((report) => report.atMs <= atMs);
     const [previousReport, nextReport] = [this.#reports[index], this.#reports[index + 1]];
-    if (previousReport?.timer === undefined || atMs - previousReport.atMs > validMs) return undefined;
+    if (previousReport?.timer === undefined || atMs - previousReport.atMs > reportAgeMsMax) return undefined;
     const isReset =
       nextReport?.timer !== undefined && nextReport.atMs - (nextReport.timer.timeoutMs - nextReport.timer.leftMs) <= atMs;
     const [reportedAtMs, { timeoutMs, leftMs }] = isReset ? [nextReport.atMs, nextReport.timer] : [previousReport.atMs, previousReport.timer];

@@ -8,7 +8,7 @@ export interface SliceState {
   readonly serves: boolean;
 }
 
-export function sliceState({ metadata, endpoints, ports }: EndpointSlice): SliceState {
+export function toSliceState({ metadata, endpoints, ports }: EndpointSlice): SliceState {
   const { namespace, name, labels = {} } = metadata;
   // A headless Service does not need ports.
   const hasPort = Boolean(ports?.length) || 'service.kubernetes.io/headless' in labels;
@@ -20,8 +20,8 @@ export function sliceState({ metadata, endpoints, ports }: EndpointSlice): Slice
 }
 
 /** Returns for each Service whether it has a ready endpoint. */
-export function servingOf(slices: readonly SliceState[]): Map<string, boolean> {
-  const serving = new Map<string, boolean>();
-  for (const { service, serves } of slices) serving.set(service, serves || serving.get(service) === true);
-  return serving;
+export function computeServiceReadiness(slices: readonly SliceState[]): Map<string, boolean> {
+  const readinessByService = new Map<string, boolean>();
+  for (const { service, serves } of slices) readinessByService.set(service, serves || readinessByService.get(service) === true);
+  return readinessByService;
 }

@@ -6,7 +6,7 @@ const durationField: FaultField = {
   type: 'number',
   hint: 's',
   initialValue: '',
-  toFaultFields: (typed) => ({ durationMs: Number(typed) * 1_000 }),
+  toFaultFields: (input) => ({ durationMs: Number(input) * 1_000 }),
 };
 
 /**
@@ -50,10 +50,10 @@ type FormValues = Readonly<Record<string, string>>;
 export function buildFault(kind: FaultKind, values: FormValues): FaultInput {
   const fields = {};
   for (const { name, type, toFaultFields } of [...faultTypeOf(kind).form.fields, durationField]) {
-    const typed = (values[name] ?? '').trim();
-    if (typed === '' || (type === 'flag' && typed !== 'true')) continue;
-    const value = type === 'number' ? Number(typed) : typed;
-    Object.assign(fields, toFaultFields?.(typed) ?? { [name]: type === 'flag' ? true : value });
+    const input = (values[name] ?? '').trim();
+    if (input === '' || (type === 'flag' && input !== 'true')) continue;
+    const value = type === 'number' ? Number(input) : input;
+    Object.assign(fields, toFaultFields?.(input) ?? { [name]: type === 'flag' ? true : value });
   }
   return { kind, ...Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined)) };
 }
@@ -62,13 +62,13 @@ export function buildFault(kind: FaultKind, values: FormValues): FaultInput {
  * The form's examples name the instances of a default cluster. Replaces the name of each removed instance
  * with an existing instance of the same kind.
  */
-export function withPresentNames(text: string, instanceNames: readonly string[]): string {
-  const used = new Set<string>(text.match(/[a-z-]+-\d+/g));
+export function withExistingInstances(text: string, instanceNames: readonly string[]): string {
+  const usedNames = new Set<string>(text.match(/[a-z-]+-\d+/g));
   return text.replace(/([a-z-]+-)\d+/g, (name, prefix: string) => {
     const replacement = instanceNames.includes(name)
       ? name
-      : instanceNames.find((candidate) => candidate.startsWith(prefix) && !used.has(candidate));
-    used.add(replacement ?? name);
+      : instanceNames.find((candidate) => candidate.startsWith(prefix) && !usedNames.has(candidate));
+    usedNames.add(replacement ?? name);
     return replacement ?? name;
   });
 }

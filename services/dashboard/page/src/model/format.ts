@@ -2,8 +2,8 @@ export { bytesText } from '@kubelab/world/helpers';
 
 export function clockText(ms: number): string {
   const date = new Date(ms);
-  const two = (value: number) => String(value).padStart(2, '0');
-  const time = [date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(':');
+  const twoDigits = (value: number) => String(value).padStart(2, '0');
+  const time = [date.getHours(), date.getMinutes(), date.getSeconds()].map(twoDigits).join(':');
   return `${time}.${String(date.getMilliseconds()).padStart(3, '0')}`;
 }
 

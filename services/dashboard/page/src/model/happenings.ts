@@ -45,7 +45,7 @@ export class ActivityLog {
   /** The active instance of each kind. A brief pause of that instance is not reported as a takeover. */
   readonly #activeByKind = new Map<string, string>();
   /** The latest term that had a leader. */
-  #term = 0;
+  #leaderTerm = 0;
   readonly #members = new Map<string, Member>();
   readonly #preVotingSinceMs = new Map<string, number>();
   readonly #partitionedMembers = new Set<string>();
@@ -54,7 +54,7 @@ export class ActivityLog {
     string,
     { entry: ActivityEntry; count: number; targets: Set<string> }
   >();
-  #serving: ReadonlyMap<string, boolean> = new Map();
+  #serviceReadiness: ReadonlyMap<string, boolean> = new Map();
   /** When Services lost their last endpoint. */
   readonly #emptiedAtMs = new Map<string, number>();
   /** The uids of the pods that have been seen failing. */
@@ -92,8 +92,8 @@ export class ActivityLog {
   /** Records the members' Raft reports. A term has one leader, so a claim for an earlier term is stale. */
   recordRaft(members: readonly Member[], atMs: number): void {
     for (const { name, role, term } of members.toSorted((a, b) => a.term - b.term)) {
-      if (role !== 'leader' || term <= this.#term) continue;
-      this.#term = term;
+      if (role !== 'leader' || term <= this.#leaderTerm) continue;
+      this.#leaderTerm = term;
       const text = `is the new leader in term ${term}`;
       // A member that leads in its first report was elected before the dashboard was opened.
       if (this.#members.has(name)) this.add({ atMs, name, text, tone: 'accent', step: 'raft.elected' });
@@ -103,26 +103,26 @@ export class ActivityLog {
   }
 
   /** Reports the Services that have lost or regained their ready endpoints since the last call. */
-  recordServices(serving: ReadonlyMap<string, boolean>, atMs: number): void {
-    for (const [service, served] of this.#serving) {
-      const [name, serves, sinceMs] = [
+  recordServices(serviceReadiness: ReadonlyMap<string, boolean>, atMs: number): void {
+    for (const [service, wasServing] of this.#serviceReadiness) {
+      const [name, isServing, sinceMs] = [
         `Service ${service}`,
-        serving.get(service),
+        serviceReadiness.get(service),
         this.#emptiedAtMs.get(service),
       ];
-      if (served && serves === false) {
+      if (wasServing && isServing === false) {
         this.#emptiedAtMs.set(service, atMs);
         this.add({ atMs, name, text: 'lost its last ready pod', tone: 'bad' });
-      } else if (serves && sinceMs !== undefined)
+      } else if (isServing && sinceMs !== undefined)
         this.add({
           atMs,
           name,
           text: `has a ready pod again after ${durationText(atMs - sinceMs)}`,
           tone: 'good',
         });
-      if (serves !== false) this.#emptiedAtMs.delete(service);
+      if (isServing !== false) this.#emptiedAtMs.delete(service);
     }
-    this.#serving = serving;
+    this.#serviceReadiness = serviceReadiness;
   }
 
   /**
@@ -188,7 +188,7 @@ export class ActivityLog {
   /** A member is cut off if it keeps asking for votes although a leader has a majority. */
   #detectPartitions(atMs: number): void {
     const respondingMembers = [...this.#members.values()].filter(({ name }) => !this.#outages.has(name));
-    const leader = respondingMembers.find(({ role, term }) => role === 'leader' && term === this.#term)?.name;
+    const leader = respondingMembers.find(({ role, term }) => role === 'leader' && term === this.#leaderTerm)?.name;
     const voters = this.#members.get(leader ?? '')?.voters ?? [...this.#members.keys()];
     const followers = respondingMembers.filter((member) => member.leader === leader && voters.includes(member.name));
     const hasMajority = 2 * followers.length > voters.length;
@@ -287,12 +287,12 @@ export function findRelatedIncident(
   incidents: readonly IncidentSummary[],
 ): IncidentSummary | undefined {
   // An unresponsive period starts at the last response, which was up to a second before the failure.
-  const started = incidents.filter(
+  const overlappingIncidents = incidents.filter(
     ({ startMs, lastMs }) => atMs > startMs - 1_500 && atMs < lastMs + lagMsMax,
   );
   const [, service] = name.split('Service ');
   if (service !== undefined)
-    return started.findLast(
+    return overlappingIncidents.findLast(
       ({ subjects, effect }) =>
         subjects.includes(`service/${service}`) ||
         effect?.services.some((candidate) => candidate.service === service),
@@ -302,5 +302,5 @@ export function findRelatedIncident(
     subjects.some((text) => /^(component|fault|node|lease)\//.test(text));
   const kind = `component/${name.replace(/\d+$/, '')}`;
   const isAboutSameKind = ({ subjects }: IncidentSummary) => subjects.some((text) => text.startsWith(kind));
-  return started.findLast(isAboutComponent) ?? started.findLast(isAboutSameKind) ?? started.findLast(isAboutInfrastructure);
+  return overlappingIncidents.findLast(isAboutComponent) ?? overlappingIncidents.findLast(isAboutSameKind) ?? overlappingIncidents.findLast(isAboutInfrastructure);
 }

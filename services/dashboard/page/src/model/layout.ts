@@ -10,7 +10,7 @@ import {
   noMachine,
   type RowSize,
 } from './machine-layout.js';
-import { partsOfComponent, type Scene, shows } from './scene.js';
+import { partsOfComponent, type Scene, showsAny } from './scene.js';
 
 /**
  * Computes the positions of components, like in a typical diagram of Kubernetes: etcd at the top, the
@@ -74,7 +74,7 @@ const compactLimits = { widthMax: 600, scaleMin: 0.35 };
 const phoneWidthMax = 440;
 const scaleStep = 0.02;
 /** The wide layout is preferred if its scale is at least this fraction of the narrow layout's scale. */
-const wideShareMin = 0.85;
+const wideScaleRatioMin = 0.85;
 
 const sideColumns: readonly (readonly (readonly [Appearance['zone'], string])[])[] = [
   [
@@ -90,7 +90,7 @@ const sideColumns: readonly (readonly (readonly [Appearance['zone'], string])[])
 /** The visible components, grouped by their zone in the diagram. */
 interface Parts extends MachineContents {
   readonly namesInZone: (zone: Appearance['zone']) => readonly string[];
-  readonly sideCards: number;
+  readonly sideCardCount: number;
   readonly hasControlPlane: boolean;
 }
 
@@ -123,7 +123,7 @@ export function fitLayout(contents: Contents, frame: Size): { layout: Layout; sc
  * components keep their places when a panel opens.
  */
 function fitToFrame(parts: Parts, frame: Size, minScale: number) {
-  const shrunk = (startScale: number) => {
+  const shrinkToFit = (startScale: number) => {
     for (let scale = startScale; ; scale = Math.max(minScale, scale - scaleStep)) {
       const availableSpace = { width: frame.width / scale, height: frame.height / scale };
       const layout = computeLayout(parts, availableSpace);
@@ -134,47 +134,47 @@ function fitToFrame(parts: Parts, frame: Size, minScale: number) {
   const maxScale =
     parts.hasControlPlane || !parts.cardsByMachine.has(noMachine) ? scaleMax.withComponents : scaleMax.onlyPods;
   // On a phone the machines are stacked, because side by side their text would be too small to read.
-  const sideBySide = frame.width < phoneWidthMax && !parts.isCompact ? 1 : 2;
+  const machinesPerTier = frame.width < phoneWidthMax && !parts.isCompact ? 1 : 2;
   const singleTierScale = frame.width / machinesWidth(parts, 3);
-  const bestFit = shrunk(
+  const bestFit = shrinkToFit(
     Math.min(
       maxScale,
-      frame.width / widthMin(parts, sideBySide),
-      parts.isCompact || (sideBySide > 1 && singleTierScale >= scaleMin) ? singleTierScale : maxScale,
+      frame.width / widthMin(parts, machinesPerTier),
+      parts.isCompact || (machinesPerTier > 1 && singleTierScale >= scaleMin) ? singleTierScale : maxScale,
     ),
   );
   const wideScale = frame.width / (wideWidthMin(parts) + 1);
-  const prefersWide = wideScale < bestFit.scale && wideScale > Math.max(scaleMin, wideShareMin * bestFit.scale);
-  return prefersWide ? shrunk(wideScale) : bestFit;
+  const prefersWide = wideScale < bestFit.scale && wideScale > Math.max(scaleMin, wideScaleRatioMin * bestFit.scale);
+  return prefersWide ? shrinkToFit(wideScale) : bestFit;
 }
 
 /** Machines fill the available space. The layout is taller than `availableSpace` if the contents do not fit. */
 function computeLayout(parts: Parts, availableSpace: Size): Layout {
   const { width } = availableSpace;
-  const isWide = parts.sideCards === 0 || width >= wideWidthMin(parts);
-  const centreWidth = width - 2 * (isWide && parts.sideCards > 0 ? margin + sideWidth + linkChannelWidth : margin);
-  const store = placeEtcdMembers(parts.namesInZone('store'), width / 2, centreWidth);
-  const storeBottom = store.length === 0 ? -margin : bottomOf(store);
+  const isWide = parts.sideCardCount === 0 || width >= wideWidthMin(parts);
+  const centreWidth = width - 2 * (isWide && parts.sideCardCount > 0 ? margin + sideWidth + linkChannelWidth : margin);
+  const etcdCards = placeEtcdMembers(parts.namesInZone('store'), width / 2, centreWidth);
+  const etcdBottom = etcdCards.length === 0 ? -margin : bottomOf(etcdCards);
   const sideLayout = placeSideColumns(parts, width, margin - 4, isWide);
-  const laneCount = parts.sideCards + (isWide ? 0 : [...parts.cardsByMachine.values()].flat().length);
+  const laneCount = parts.sideCardCount + (isWide ? 0 : [...parts.cardsByMachine.values()].flat().length);
   const busHeight = Math.min(busHeightMax, laneCount * busLaneHeight);
   const lowestApiY = bottomOf(sideLayout.places) - cardHeight - margin - busHeight;
-  const apiY = Math.max(storeBottom + 40, isWide ? Math.min(storeBottom + 96, lowestApiY) : 0);
+  const apiY = Math.max(etcdBottom + 40, isWide ? Math.min(etcdBottom + 96, lowestApiY) : 0);
   const apiserverCards = placeApiservers(parts.namesInZone('api'), { middle: width / 2, y: apiY }, centreWidth);
-  const bus = { y: bottomOf([...store, ...apiserverCards]) + margin, height: busHeight };
+  const bus = { y: bottomOf([...etcdCards, ...apiserverCards]) + margin, height: busHeight };
   const sides = isWide ? sideLayout : placeSideColumns(parts, width, bus.y + bus.height, isWide);
   const top = parts.hasControlPlane
     ? Math.max(bus.y + bus.height, bottomOf(sides.places))
     : margin - channelHeight;
   const machinesLayout = layOutMachines(parts, top, availableSpace);
-  const places = [...store, ...apiserverCards, ...sides.places, ...machinesLayout.places];
-  const storeCaption = { text: 'etcd', x: store[0]?.x ?? 0, y: margin - 4 };
+  const places = [...etcdCards, ...apiserverCards, ...sides.places, ...machinesLayout.places];
+  const etcdCaption = { text: 'etcd', x: etcdCards[0]?.x ?? 0, y: margin - 4 };
   return {
     ...machinesLayout,
     width,
     height: Math.max(top, bottomOf(machinesLayout.machines)) + margin,
     places: new Map(places.map((place) => [place.name, place])),
-    captions: [...(store.length > 0 ? [storeCaption] : []), ...sides.captions],
+    captions: [...(etcdCards.length > 0 ? [etcdCaption] : []), ...sides.captions],
     bus,
     isWide,
   };
@@ -192,7 +192,7 @@ function groupParts({
   hasOtherNodes,
   foreignNodes = [],
 }: Contents): Omit<Parts, 'isCompact'> {
-  const visibleNames = [clientName, ...names].filter((name) => shows(show, partsOfComponent(name)));
+  const visibleNames = [clientName, ...names].filter((name) => showsAny(show, partsOfComponent(name)));
   const cardsByMachine = new Map<string, string[]>();
   if (showsNodes(show)) {
     // Sort kubelets and kube-proxies first, so that the boxes appear in node order.
@@ -214,7 +214,7 @@ function groupParts({
   const lowerNames = new Set([balancer, ...[...cardsByMachine.values()].flat()]);
   // Without the apiservers, an idle load balancer would be alone in the upper part.
   const upperNames = visibleNames.filter(
-    (name) => !lowerNames.has(name) && (name !== balancerName || shows(show, ['apiserver'])),
+    (name) => !lowerNames.has(name) && (name !== balancerName || showsAny(show, ['apiserver'])),
   );
   const zones = upperNames.map((name) =>
     name === clientName ? 'clients' : (parseInstanceName(name)?.description.appearance.zone ?? 'others'),
@@ -226,7 +226,7 @@ function groupParts({
     balancer,
     hasLargePods: false,
     namesInZone: (zone) => upperNames.filter((_name, index) => zones[index] === zone),
-    sideCards: zones.filter((zone) => zone !== 'store' && zone !== 'api').length,
+    sideCardCount: zones.filter((zone) => zone !== 'store' && zone !== 'api').length,
     hasControlPlane: upperNames.length > 0,
   };
 }
@@ -250,22 +250,22 @@ function machineNameOf(name: string, names: readonly string[]): string | undefin
  * Returns the width of a row in card slots. More than `cardsPerRowMax` cards are staggered in two rows, so each
  * takes half a slot.
  */
-function stepsOf(cards: number): number {
+function slotCount(cards: number): number {
   return cards > cardsPerRowMax ? (cards + 1) / 2 : cards;
 }
 
 function centreWidthMin({ namesInZone }: Parts): number {
-  const store = stepsOf(namesInZone('store').length) * (memberWidth.min + gap);
+  const etcdWidth = slotCount(namesInZone('store').length) * (memberWidth.min + gap);
   const apiserverCount = namesInZone('api').length;
-  return Math.max(store, stepsOf(apiserverCount) * ((apiserverCount > cardsPerRowMax ? apiWidthMin : apiWidth) + gap)) - gap;
+  return Math.max(etcdWidth, slotCount(apiserverCount) * ((apiserverCount > cardsPerRowMax ? apiWidthMin : apiWidth) + gap)) - gap;
 }
 
 function wideWidthMin(parts: Parts): number {
-  return parts.sideCards === 0 ? 0 : centreWidthMin(parts) + 2 * (margin + sideWidth + linkChannelWidth);
+  return parts.sideCardCount === 0 ? 0 : centreWidthMin(parts) + 2 * (margin + sideWidth + linkChannelWidth);
 }
 
 function widthMin(parts: Parts, machines: number): number {
-  const columnsWidth = parts.sideCards === 0 ? 0 : 2 * sideWidth + columnGap;
+  const columnsWidth = parts.sideCardCount === 0 ? 0 : 2 * sideWidth + columnGap;
   return Math.max(machinesWidth(parts, machines), Math.max(columnsWidth, centreWidthMin(parts)) + 2 * margin);
 }
 
@@ -282,7 +282,7 @@ function placeRow(
 }
 
 function placeEtcdMembers(members: readonly string[], middle: number, availableSpace: number): PlacedCard[] {
-  const step = Math.min(220, (availableSpace + gap) / Math.max(1, stepsOf(members.length)));
+  const step = Math.min(220, (availableSpace + gap) / Math.max(1, slotCount(members.length)));
   const y = margin + captionHeight + 12;
   if (members.length <= cardsPerRowMax) {
     const width = Math.max(memberWidth.min, Math.min(memberWidth.max, step - 40));
@@ -297,7 +297,7 @@ function placeApiservers(
   position: { middle: number; y: number },
   availableSpace: number,
 ): PlacedCard[] {
-  const step = Math.min(apiWidth + 64, (availableSpace + gap) / Math.max(1, stepsOf(names.length)));
+  const step = Math.min(apiWidth + 64, (availableSpace + gap) / Math.max(1, slotCount(names.length)));
   if (names.length <= cardsPerRowMax) return placeRow(names, 'api', { ...position, width: apiWidth, step });
   return staggerInTwoRows(placeRow(names, 'api', { ...position, width: apiWidthMin, step: step / 2 }), 8);
 }

@@ -97,7 +97,7 @@ const machineWidthMin = 2 * (cardWidthMin + padding) + gap;
 
 const gutterWidthOf = ({ rows }: MachineContents) => (rows?.some(({ heads }) => heads > 0) ? gutterWidth : 0);
 
-function widthMinOf({ isCompact, hasLargePods, cardsByMachine, rows = [] }: MachineContents): number {
+function machineWidthMinOf({ isCompact, hasLargePods, cardsByMachine, rows = [] }: MachineContents): number {
   const needsRoom =
     hasLargePods ||
     rows.some(({ containers }) => containers > 0) ||
@@ -108,7 +108,7 @@ function widthMinOf({ isCompact, hasLargePods, cardsByMachine, rows = [] }: Mach
 /** Returns the width that the gutter and up to `machinesMax` machines need. */
 export function machinesWidth(contents: MachineContents, machinesMax: number): number {
   const count = Math.max(1, Math.min(machinesMax, contents.cardsByMachine.size));
-  return 2 * margin + gutterWidthOf(contents) + count * (widthMinOf(contents) + gap);
+  return 2 * margin + gutterWidthOf(contents) + count * (machineWidthMinOf(contents) + gap);
 }
 
 /** Lays out the machines in the space below `top`. */
@@ -116,9 +116,9 @@ export function layOutMachines(contents: MachineContents, top: number, available
   const { cardsByMachine, rows, hasExternalClients, balancer } = contents;
   const { left, width, perTier } = layOutColumns(contents, availableSize.width);
   const allMachines = [...cardsByMachine].map(([name, cards]) => ({ name, cards: placeCards(cards, width) }));
-  const tiers = Math.ceil(allMachines.length / perTier);
+  const tierCount = Math.ceil(allMachines.length / perTier);
   const areNodesHidden = cardsByMachine.has(noMachine);
-  const spare = rows === undefined || areNodesHidden ? 0 : (availableSize.height - margin - top) / tiers - channelHeight;
+  const spareHeight = rows === undefined || areNodesHidden ? 0 : (availableSize.height - margin - top) / tierCount - channelHeight;
   const entranceBox = { x: left, y: top + channelHeight + padding, width: headerWidth, height: cardHeight };
   const visitors = hasExternalClients
     ? { ...entranceBox, y: entranceBox.y + (balancer ? cardHeight + gap : 0) }
@@ -127,16 +127,16 @@ export function layOutMachines(contents: MachineContents, top: number, available
     ? [{ name: balancer, zone: 'machine', railX: left + headerWidth / 2, ...entranceBox }]
     : [];
   const [machines, bands]: [Machine[], Band[]] = [[], []];
-  for (let tier = 0; tier < tiers; tier += 1) {
+  for (let tier = 0; tier < tierCount; tier += 1) {
     const tierNodes = allMachines.slice(tier * perTier, (tier + 1) * perTier);
     const y = (tier === 0 ? top : bottomOf(machines)) + channelHeight;
     const cardsHeight = bottomOf(tierNodes.flatMap(({ cards }) => cards)) + 4;
     const belowClientsY = visitors === undefined ? 0 : bottomOf([visitors]) + (areNodesHidden ? 24 : 6);
     const bandsY = Math.max(areNodesHidden ? y : y + cardsHeight + titleHeight, belowClientsY);
-    const shapes = layOutBands(contents, { names: tierNodes.map(({ name }) => name), width, y: bandsY, tier });
-    const bandBottoms = shapes.map((shape) => shape.y + shape.height + (areNodesHidden ? 0 : padding));
+    const bandLayouts = layOutBands(contents, { names: tierNodes.map(({ name }) => name), width, y: bandsY, tier });
+    const bandBottoms = bandLayouts.map((shape) => shape.y + shape.height + (areNodesHidden ? 0 : padding));
     const height =
-      Math.max(bandBottoms.at(-1) ?? bandsY + (rows ? emptyHeight : 0), y + (tiers === 1 ? spare : 0)) - y;
+      Math.max(bandBottoms.at(-1) ?? bandsY + (rows ? emptyHeight : 0), y + (tierCount === 1 ? spareHeight : 0)) - y;
     const boxes = tierNodes.map(({ name, cards }, index): Machine => {
       const x = left + gutterWidthOf(contents) + index * (width + gap);
       for (const card of cards) places.push({ ...card, x: x + card.x, y: y + card.y, railX: x + card.railX });
@@ -144,7 +144,7 @@ export function layOutMachines(contents: MachineContents, top: number, available
     });
     const bandWidth = gutterWidthOf(contents) + tierNodes.length * (width + gap) - gap - 4;
     machines.push(...boxes);
-    for (const shape of shapes) bands.push({ x: left, width: bandWidth, machines: boxes, ...shape });
+    for (const shape of bandLayouts) bands.push({ x: left, width: bandWidth, machines: boxes, ...shape });
   }
   return { places, machines, bands, visitors };
 }
@@ -153,7 +153,7 @@ function layOutColumns(contents: MachineContents, roomWidth: number) {
   const count = Math.max(1, contents.cardsByMachine.size);
   const widthFrom = (left: number) => roomWidth - left - gutterWidthOf(contents) - margin + gap;
   const machinesThatFit = (left: number) =>
-    Math.max(1, Math.floor(widthFrom(left) / (widthMinOf(contents) + gap) + 1e-6));
+    Math.max(1, Math.floor(widthFrom(left) / (machineWidthMinOf(contents) + gap) + 1e-6));
   // Links reach the lower tiers along the left edge.
   const left = count <= machinesThatFit(margin) ? margin : margin + gap;
   const perTier = Math.ceil(count / Math.ceil(count / machinesThatFit(left)));
@@ -164,8 +164,8 @@ function layOutColumns(contents: MachineContents, roomWidth: number) {
     const { pod } = choosePodStyle(row, { pods, width, isLarge: contents.hasLargePods });
     return Math.min(pods, podsPerLine(pod, width)) * podSpacingOf(pod).width + 2 * railWidth - 6;
   });
-  const used = Math.min(width, Math.max(machineWidthMin, ...rowWidths));
-  return { left: left + (width - used) / 2, width: used, perTier };
+  const usedWidth = Math.min(width, Math.max(machineWidthMin, ...rowWidths));
+  return { left: left + (width - usedWidth) / 2, width: usedWidth, perTier };
 }
 
 /**
@@ -195,12 +195,12 @@ function choosePodStyle(
   cell: { pods: number; width: number; isLarge: boolean },
 ) {
   const largeVariants: PodVariant[] = containers > 0 ? ['containers'] : cell.isLarge ? ['full'] : [];
-  const fits = (tried: PodVariant) => cell.pods <= linesMax * podsPerLine(podSizes[tried], cell.width);
-  const share = Math.floor((cell.width - railWidth - 4) / Math.max(1, cell.pods)) - podGap;
-  const stretched = stretchedStyles.find(({ widthMin }) => share >= widthMin);
-  if (stretched !== undefined && !largeVariants.some(fits)) {
-    const { look, widthMax } = stretched;
-    return { look, pod: { ...podSizes[look], width: Math.min(share, widthMax) } };
+  const fits = (candidate: PodVariant) => cell.pods <= linesMax * podsPerLine(podSizes[candidate], cell.width);
+  const widthPerPod = Math.floor((cell.width - railWidth - 4) / Math.max(1, cell.pods)) - podGap;
+  const stretchedStyle = stretchedStyles.find(({ widthMin }) => widthPerPod >= widthMin);
+  if (stretchedStyle !== undefined && !largeVariants.some(fits)) {
+    const { look, widthMax } = stretchedStyle;
+    return { look, pod: { ...podSizes[look], width: Math.min(widthPerPod, widthMax) } };
   }
   const styles: PodVariant[] = [...largeVariants, heads === 0 ? 'wide' : 'named'];
   const look = styles.find(fits) ?? 'small';
@@ -249,15 +249,15 @@ function placeCards(names: readonly string[], boxWidth: number): PlacedCard[] {
   const componentWidth =
     (innerWidth - (fitsInOneRow ? guestsWidth : 0) + gap) / Math.max(1, nodeComponents.length) - gap;
   // The name of a kube-proxy is longer than that of a kubelet.
-  const shift = nodeComponents.length === 2 ? 8 : 0;
+  const extraProxyWidth = nodeComponents.length === 2 ? 8 : 0;
   let x = padding;
   return [...nodeComponents, ...guests].map((name): PlacedCard => {
     const card = { name, zone: 'machine', height: cardHeight } as const;
     if (isGuest(name) && !fitsInOneRow) {
       const y = padding + cardHeight + laneHeight;
-      return { ...card, x: padding + gap, y, width: innerWidth - gap, railX: boxWidth / 2 + shift };
+      return { ...card, x: padding + gap, y, width: innerWidth - gap, railX: boxWidth / 2 + extraProxyWidth };
     }
-    const width = isGuest(name) ? sideWidth : componentWidth + (name === nodeComponents[0] ? shift : -shift);
+    const width = isGuest(name) ? sideWidth : componentWidth + (name === nodeComponents[0] ? extraProxyWidth : -extraProxyWidth);
     const placedCard = { ...card, x, y: padding, width, railX: x + width / 2 };
     x += width + gap;
     return placedCard;

@@ -9,7 +9,7 @@ const rowsMax = 80;
  * Adds new messages, latest first. For lease renewals and heartbeats, keeps only the latest message per kind
  * and sender.
  */
-export function withMessages(
+export function mergeMessages(
   existingMessages: readonly ListedMessage[],
   newMessages: readonly ListedMessage[],
 ): ListedMessage[] {

@@ -88,13 +88,13 @@ export class Playback {
     return this.#faults.map(({ t, value }) => ({ t, text: `${value.text}: ${value.state}` }));
   }
 
-  /** Returns the messages after `fromMs` up to `toT`, counted by link and kind. */
-  flowsBetween(fromMs: number, toT: number): PlaybackFlow[] {
+  /** Returns the messages after `fromMs` up to `toMs`, counted by link and kind. */
+  flowsBetween(fromMs: number, toMs: number): PlaybackFlow[] {
     const flowsByKey = new Map<
       string,
       { from: string; to: string; kind: string; messages: number; bytes: number }
     >();
-    for (const { kind, bytes, ...ends } of this.messagesBetween(fromMs, toT)) {
+    for (const { kind, bytes, ...ends } of this.messagesBetween(fromMs, toMs)) {
       const [from, to] = [this.diagramNameOf(ends.from), this.diagramNameOf(ends.to)];
       const key = `${from}|${to}|${kind}`;
       const flow = flowsByKey.get(key) ?? { from, to, kind, messages: 0, bytes: 0 };
@@ -105,9 +105,9 @@ export class Playback {
     return [...flowsByKey.values()];
   }
 
-  messagesBetween(fromMs: number, toT: number): MessageRecord[] {
+  messagesBetween(fromMs: number, toMs: number): MessageRecord[] {
     const firstIndex = lastIndexAt(this.#messages, fromMs) + 1;
-    return this.#messages.slice(firstIndex, lastIndexAt(this.#messages, toT) + 1).map(({ value }) => value);
+    return this.#messages.slice(firstIndex, lastIndexAt(this.#messages, toMs) + 1).map(({ value }) => value);
   }
 
   /** Returns the name in the diagram: every sender or receiver that is not a component is a client. */

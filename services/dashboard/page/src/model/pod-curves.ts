@@ -20,35 +20,35 @@ export interface DrawnCurve {
 }
 
 /**
- * Joins two boxes. If possible, the label avoids the boxes in `taken`. Appends the label's box to `taken`.
+ * Joins two boxes. If possible, the label avoids the boxes in `occupiedBoxes`. Appends the label's box to `occupiedBoxes`.
  */
-export function drawCurve(ends: { readonly from: Box; readonly to: Box }, taken: Box[]): DrawnCurve {
+export function drawCurve(ends: { readonly from: Box; readonly to: Box }, occupiedBoxes: Box[]): DrawnCurve {
   const curve = curveBetween(ends.from, ends.to);
-  const isFree = (box: Box) => !taken.some((other) => overlap(box, other));
+  const isFree = (box: Box) => !occupiedBoxes.some((other) => overlap(box, other));
   const label =
     labelPositions.map((position) => pointOn(curve, position)).find((point) => isFree(labelBoxAt(point))) ??
     pointOn(curve, 0.5);
-  taken.push(labelBoxAt(label));
+  occupiedBoxes.push(labelBoxAt(label));
   const [start, ...otherPoints] = curve.map(({ x, y }) => `${x.toFixed(1)} ${y.toFixed(1)}`);
-  const upper = arrowheadOf([pointOn(curve, 0.15), curve[0]]);
+  const upperArrowhead = arrowheadOf([pointOn(curve, 0.15), curve[0]]);
   const lowerArrowhead = arrowheadOf([pointOn(curve, 0.85), curve[3]]);
-  const arrowheads = ends.from.y <= ends.to.y ? { from: upper, to: lowerArrowhead } : { from: lowerArrowhead, to: upper };
+  const arrowheads = ends.from.y <= ends.to.y ? { from: upperArrowhead, to: lowerArrowhead } : { from: lowerArrowhead, to: upperArrowhead };
   return { path: `M${start}C${otherPoints.join(' ')}`, arrowheads, label };
 }
 
 /** Boxes in one line or column are joined by an arc, which bends around the boxes between them. */
 function curveBetween(a: Box, b: Box): Curve {
   const [upper, lower] = a.y <= b.y ? [a, b] : [b, a];
-  const side = Math.sign(lower.x - upper.x);
-  if (side === 0) {
+  const direction = Math.sign(lower.x - upper.x);
+  if (direction === 0) {
     const top = { x: upper.x + upper.width, y: upper.y + upper.height / 2 };
     const bottom = { x: lower.x + lower.width, y: lower.y + lower.height / 2 };
     const x = Math.max(top.x, bottom.x) + Math.min(90, 36 + (bottom.y - top.y) / 8);
     return [top, { x, y: top.y }, { x, y: bottom.y }, bottom];
   }
   const isSameRow = lower.y < upper.y + upper.height;
-  const start = { x: upper.x + upper.width * (0.5 + side / 4), y: upper.y + upper.height };
-  const end = { x: lower.x + lower.width * (0.5 - side / 4), y: lower.y + (isSameRow ? lower.height : 0) };
+  const start = { x: upper.x + upper.width * (0.5 + direction / 4), y: upper.y + upper.height };
+  const end = { x: lower.x + lower.width * (0.5 - direction / 4), y: lower.y + (isSameRow ? lower.height : 0) };
   const sag = isSameRow ? Math.min(26, 6 + Math.abs(end.x - start.x) / 16) : 0;
   const y = (start.y + end.y) / 2 + sag;
   return [start, { x: start.x, y }, { x: end.x, y }, end];

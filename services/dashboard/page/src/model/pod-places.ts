@@ -16,7 +16,7 @@ export interface PodMove {
 export class PodMoveTracker {
   #previousPods: ReadonlyMap<string, PodCell> | undefined;
   /** Lost pods without a replacement, by uid, with the time at which they were last seen. */
-  readonly #lostPods = new Map<string, { readonly pod: PodCell; seenMs: number }>();
+  readonly #lostPods = new Map<string, { readonly pod: PodCell; seenAtMs: number }>();
   /** Maps the UID of each unscheduled replacement to the pod that it replaces. */
   readonly #unscheduledReplacements = new Map<string, PodCell>();
 
@@ -57,13 +57,13 @@ export class PodMoveTracker {
 
   #updateLostPods(previousPods: ReadonlyMap<string, PodCell>, currentPods: ReadonlyMap<string, PodCell>, nowMs: number): void {
     for (const [uid, entry] of this.#lostPods) {
-      if (previousPods.has(uid)) entry.seenMs = nowMs;
-      else if (nowMs - entry.seenMs > replacementWindowMs) this.#lostPods.delete(uid);
+      if (previousPods.has(uid)) entry.seenAtMs = nowMs;
+      else if (nowMs - entry.seenAtMs > replacementWindowMs) this.#lostPods.delete(uid);
     }
     for (const pod of previousPods.values()) {
       const currentPod = currentPods.get(pod.uid);
       if (pod.owner !== '' && pod.node !== '' && !isLost(pod) && (currentPod === undefined || isLost(currentPod)))
-        this.#lostPods.set(pod.uid, { pod, seenMs: nowMs });
+        this.#lostPods.set(pod.uid, { pod, seenAtMs: nowMs });
     }
   }
 

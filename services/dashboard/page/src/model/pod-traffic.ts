@@ -41,23 +41,23 @@ function findBlockingFault(flow: PodFlow, cuts: readonly PodCut[]): PodCut | und
 }
 
 /**
- * Marks the targets of faults, and pods that have stalled flows and no working ones. `unresponsive` are the
+ * Marks the targets of faults, and pods that have stalled flows and no working ones. `unresponsivePods` are the
  * pods that do not respond to a kube-proxy.
  */
 export function findPodProblems(
   flows: readonly PodFlow[],
   cuts: readonly PodCut[],
-  unresponsive: readonly string[],
+  unresponsivePods: readonly string[],
 ): Map<string, PodProblem> {
-  const working = new Set(
+  const workingPods = new Set(
     flows.filter((flow) => flow.stalled < flow.connections && rateOf(flow) > 0).flatMap(podsOf),
   );
-  const stalled = flows.filter(
+  const stalledFlows = flows.filter(
     (flow) => flow.stalled > 0 && podsOf(flow).length === 2 && findBlockingFault(flow, cuts) === undefined,
   );
   const problems = new Map<string, PodProblem>();
-  for (const key of [...stalled.flatMap(podsOf), ...unresponsive]) {
-    if (!working.has(key)) problems.set(key, { tone: 'stalled', state: 'connections stalled' });
+  for (const key of [...stalledFlows.flatMap(podsOf), ...unresponsivePods]) {
+    if (!workingPods.has(key)) problems.set(key, { tone: 'stalled', state: 'connections stalled' });
   }
   for (const { id, state, targets } of cuts) {
     for (const key of targets) problems.set(key, { tone: 'cut', state: `${state} (${id})` });
@@ -96,11 +96,11 @@ export function buildPodLinks(allFlows: readonly PodFlow[], cuts: readonly PodCu
       to,
     };
   });
-  const taken: Box[] = [...chart.pods.values(), ...chart.heads, ...chart.layout.places.values()];
+  const occupiedBoxes: Box[] = [...chart.pods.values(), ...chart.heads, ...chart.layout.places.values()];
   return links
     .sort((a, b) => Number(isBroken(b)) - Number(isBroken(a)) || b.bytesPerSecond - a.bytesPerSecond)
     .slice(0, linksMax)
-    .map((link) => ({ ...link, ...drawCurve(link, taken) }));
+    .map((link) => ({ ...link, ...drawCurve(link, occupiedBoxes) }));
 }
 
 export function isBroken({ state }: Pick<PodLink, 'state'>): boolean {

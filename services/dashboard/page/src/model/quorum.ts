@@ -10,7 +10,7 @@ type MemberState = Pick<ComponentReport, 'name' | 'state'>;
 export interface Quorum {
   /** `unknown`: too few members have reported, but the others may only be slow. */
   readonly state: 'held' | 'electing' | 'lost' | 'unknown';
-  readonly voters: number;
+  readonly voterCount: number;
   readonly quorumSize: number;
   readonly learnerCount: number;
   /** The voters without a current report. */
@@ -50,7 +50,7 @@ export function quorumAt(history: RaftHistory, atMs: number, configuredMembers: 
   const missingVoters = voters.filter((voter) => !statuses.some(({ name }) => name === voter));
   const downVoters = configuredMembers.filter(({ name, state }) => state === 'down' && voters.includes(name));
   const learnerCount = statuses.filter(({ role }) => role === 'learner').length;
-  const counts = { voters: voters.length, quorumSize, learnerCount, missingVoters };
+  const counts = { voterCount: voters.length, quorumSize, learnerCount, missingVoters };
   if (downVoters.length > 0 && voters.length - downVoters.length < quorumSize) return { state: 'lost', ...counts };
   const hasMajority = voters.length - missingVoters.length >= quorumSize;
   const isReportPending = configuredMembers.some(({ name, state }) => state === 'running' && missingVoters.includes(name));
@@ -64,8 +64,8 @@ export function quorumAt(history: RaftHistory, atMs: number, configuredMembers: 
 }
 
 /** `quorum lost: 1 of 3 voters responding, 2 needed` */
-export function quorumText({ state, voters, quorumSize, learnerCount, missingVoters }: Quorum): string {
-  const verdict = state === 'lost' || state === 'unknown' ? `quorum ${state}: ` : '';
-  const respondingText = `${voters - missingVoters.length} of ${pluralize(voters, 'voter')} responding`;
-  return `${verdict}${respondingText}, ${quorumSize} needed${learnerCount === 0 ? '' : `, ${pluralize(learnerCount, 'learner')}`}`;
+export function quorumText({ state, voterCount, quorumSize, learnerCount, missingVoters }: Quorum): string {
+  const prefix = state === 'lost' || state === 'unknown' ? `quorum ${state}: ` : '';
+  const respondingText = `${voterCount - missingVoters.length} of ${pluralize(voterCount, 'voter')} responding`;
+  return `${prefix}${respondingText}, ${quorumSize} needed${learnerCount === 0 ? '' : `, ${pluralize(learnerCount, 'learner')}`}`;
 }

@@ -56,7 +56,7 @@ export class RaftHistory {
     const timers = this.#timers.get(name) ?? new ElectionTimers();
     this.#timers.set(name, timers);
     timers.add(atMs, status?.electionTimer);
-    if (previousSample !== undefined && withoutTimer(previousSample.status) === withoutTimer(status)) return;
+    if (previousSample !== undefined && comparisonKey(previousSample.status) === comparisonKey(status)) return;
     samples.push({ atMs, status });
     if (samples.length > samplesMax) samples.shift();
     this.#samplesByMember.set(name, samples);
@@ -95,7 +95,7 @@ export class RaftHistory {
   }
 
   /** Returns the time from the first to the last sample, or undefined if there are none. */
-  span(): { readonly fromMs: number; readonly toMs: number } | undefined {
+  timeRange(): { readonly fromMs: number; readonly toMs: number } | undefined {
     const sampleLists = [...this.#samplesByMember.values()].filter((samples) => samples.length > 0);
     if (sampleLists.length === 0) return undefined;
     return {
@@ -171,7 +171,7 @@ export class RaftHistory {
 }
 
 /** Returns a text that is equal for equal states. It omits the timer, which differs in each report. */
-function withoutTimer(status: RaftMemberStatus | undefined): string {
+function comparisonKey(status: RaftMemberStatus | undefined): string {
   return JSON.stringify({ ...status, electionTimer: undefined });
 }
 

@@ -45,14 +45,14 @@ export class Rates {
         const [a = '', b = ''] = key.split('|');
         // Leave out the current second, because it is not complete.
         const completeSlots = slots.filter((_slot, index) => index !== this.#currentSecond % slots.length);
-        const sum = (pick: (slot: Slot) => number) =>
+        const averageOf = (pick: (slot: Slot) => number) =>
           completeSlots.reduce((total, slot) => total + pick(slot), 0) / windowSeconds;
         return {
           key,
           a,
           b,
-          perSecond: sum(({ messages }) => messages),
-          bytesPerSecond: sum(({ bytes }) => bytes),
+          perSecond: averageOf(({ messages }) => messages),
+          bytesPerSecond: averageOf(({ bytes }) => bytes),
         };
       })
       .sort((link, other) => other.perSecond - link.perSecond || link.key.localeCompare(other.key));

@@ -46,18 +46,18 @@ export function plannedLinks(names: readonly string[]): Set<string> {
 export function routeOf(a: PlacedCard, b: PlacedCard, layout: Layout): Route {
   if (zoneOrder[a.zone] > zoneOrder[b.zone]) return routeOf(b, a, layout).toReversed();
   if (b.zone === 'store') return routeBetweenMembers(a, b, layout);
-  if (a.zone === 'store' && b.zone === 'api') return toApiserver(a, b, layout);
+  if (a.zone === 'store' && b.zone === 'api') return routeToApiserver(a, b, layout);
   const lane = laneOf(b, layout);
   if (a.zone === 'api' && b.zone !== 'api') {
     // An apiserver in the upper of two rows is reached through the gap below it.
     const isUpper = cardsInZone(layout, 'api').some(({ y }) => y > a.y);
-    const x = a.railX + lane.share * (isUpper ? gapLanesWidth : a.width - 16);
-    const corners = toBus(b, layout.isWide && b.zone === 'machine' ? { ...lane, x } : lane, layout);
+    const x = a.railX + lane.offset * (isUpper ? gapLanesWidth : a.width - 16);
+    const corners = routeToBus(b, layout.isWide && b.zone === 'machine' ? { ...lane, x } : lane, layout);
     return roundCorners([{ x, y: a.y + a.height }, { x, y: lane.y }, ...corners.reverse()]);
   }
   const isOnOneRail = a.zone === b.zone && (a.zone === 'machine' || a.x === b.x);
-  const routeFromA = toBus(a, isOnOneRail ? lane : { ...laneOf(a, layout), y: lane.y }, layout);
-  const routeFromB = toBus(b, lane, layout);
+  const routeFromA = routeToBus(a, isOnOneRail ? lane : { ...laneOf(a, layout), y: lane.y }, layout);
+  const routeFromB = routeToBus(b, lane, layout);
   // Drop the segments that both routes share, so that the link does not detour to the bus and back.
   while (routeFromA.length > 2 && routeFromB.length > 2 && isSamePoint(routeFromA.at(-1), routeFromB.at(-1))) {
     routeFromA.pop();
@@ -77,7 +77,7 @@ function isSamePoint(a: Point | undefined, b: Point | undefined): boolean {
 /** A card's vertical line to the bus, and its horizontal line in the bus. */
 interface Lane extends Point {
   /** The card's place among all clients, from -0.5 at the left to 0.5 at the right. */
-  readonly share: number;
+  readonly offset: number;
   /** The card's position among the cards in machines, from 0 for the outermost to 1. */
   readonly depth: number;
 }
@@ -85,10 +85,10 @@ interface Lane extends Point {
 /** Lanes are nested, so that the links of one column to one apiserver do not cross. */
 function laneOf(card: PlacedCard, layout: Layout): Lane {
   const { bus, width, isWide } = layout;
-  const sides = cardsInZone(layout, 'side');
+  const sideCards = cardsInZone(layout, 'side');
   const [leftCards, rightCards] = [
-    sides.filter(({ x, railX }) => railX > x),
-    sides.filter(({ x, railX }) => railX < x),
+    sideCards.filter(({ x, railX }) => railX > x),
+    sideCards.filter(({ x, railX }) => railX < x),
   ];
   const machineCards = cardsInZone(layout, 'machine').sort((a, b) => a.railX - b.railX);
   const allClients = [...leftCards, ...machineCards, ...rightCards.toReversed()];
@@ -98,18 +98,18 @@ function laneOf(card: PlacedCard, layout: Layout): Lane {
     const index = cards.indexOf(card);
     return index < 0 ? 0 : Math.min(2 * index, 2 * (cards.length - index) - 1) / cards.length;
   };
-  const share = positionIn(allClients) - 0.5;
+  const offset = positionIn(allClients) - 0.5;
   const y = bus.y + bus.height * depthIn(isWide ? [...leftCards, ...rightCards.toReversed()] : allClients);
   const inwardOffset = leftCards.includes(card) ? 0.5 - positionIn(leftCards) : positionIn(rightCards) - 0.5;
   const x =
     isWide && card.zone === 'side'
       ? card.railX + inwardOffset * (linkChannelWidth - 8)
-      : width / 2 + share * (columnGap - 12);
-  return { x, y, share, depth: depthIn(machineCards) };
+      : width / 2 + offset * (columnGap - 12);
+  return { x, y, offset, depth: depthIn(machineCards) };
 }
 
 /** Returns the corners of the route from a card to the bus. */
-function toBus(card: PlacedCard, lane: Lane, layout: Layout): Point[] {
+function routeToBus(card: PlacedCard, lane: Lane, layout: Layout): Point[] {
   const { x: railX, y: busY } = lane;
   switch (card.zone) {
     case 'store': {
@@ -141,8 +141,8 @@ function routeFromMachine(card: PlacedCard, lane: Lane, { machines }: Layout): P
   const cardChannelY = channelY(Math.max(...tops.filter((y) => y < card.y)));
   const topChannelY = channelY(Math.min(...tops));
   const alongEdge = [
-    { x: edgeX + lane.share * gapLanesWidth, y: cardChannelY },
-    { x: edgeX + lane.share * gapLanesWidth, y: topChannelY },
+    { x: edgeX + lane.offset * gapLanesWidth, y: cardChannelY },
+    { x: edgeX + lane.offset * gapLanesWidth, y: topChannelY },
   ];
   return [
     { x: card.railX, y: card.y },
@@ -159,7 +159,7 @@ function anchorX(from: PlacedCard, to: PlacedCard): number {
 }
 
 /** An apiserver in the lower of two rows is reached through the gap above it. */
-function toApiserver(member: PlacedCard, api: PlacedCard, layout: Layout): Route {
+function routeToApiserver(member: PlacedCard, api: PlacedCard, layout: Layout): Route {
   const top = Math.min(...cardsInZone(layout, 'api').map(({ y }) => y));
   const startX = anchorX(member, api);
   if (api.y === top) return routeFromMember(member, { x: anchorX(api, member), y: top }, layout, startX);
@@ -187,10 +187,10 @@ function routeBetweenMembers(a: PlacedCard, b: PlacedCard, layout: Layout): Rout
   }
   const distance = Math.abs(members.indexOf(a) - members.indexOf(b));
   if (distance === 1) {
-    const side = (card: PlacedCard, other: PlacedCard) => (other.x > card.x ? card.x + card.width : card.x);
+    const facingEdgeX = (card: PlacedCard, other: PlacedCard) => (other.x > card.x ? card.x + card.width : card.x);
     return [
-      { x: side(a, b), y: a.y + a.height / 2 },
-      { x: side(b, a), y: b.y + b.height / 2 },
+      { x: facingEdgeX(a, b), y: a.y + a.height / 2 },
+      { x: facingEdgeX(b, a), y: b.y + b.height / 2 },
     ];
   }
   const y = a.y - 8 * distance;
@@ -209,11 +209,11 @@ export function roundCorners(corners: Route): Route {
   return points.flatMap((corner, index) => {
     const [before, after] = [points[index - 1], points[index + 1]];
     if (before === undefined || after === undefined) return [corner];
-    const towards = ({ x, y }: Point) => {
+    const pointTowards = ({ x, y }: Point) => {
       const share = Math.min(0.5, cornerRadius / Math.hypot(x - corner.x, y - corner.y));
       return { x: corner.x + (x - corner.x) * share, y: corner.y + (y - corner.y) * share };
     };
-    return sampleBezier(towards(before), corner, corner, towards(after), cornerSegments);
+    return sampleBezier(pointTowards(before), corner, corner, pointTowards(after), cornerSegments);
   });
 }
 

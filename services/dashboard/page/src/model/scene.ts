@@ -24,6 +24,6 @@ export function partsOfComponent(name: string): string[] {
 }
 
 /** Whether a scene shows an element that has the names in `parts`. */
-export function shows(show: Scene['show'], parts: readonly string[]): boolean {
-  return show === undefined || parts.some((part) => show.includes(part));
+export function showsAny(shownParts: Scene['show'], parts: readonly string[]): boolean {
+  return shownParts === undefined || parts.some((part) => shownParts.includes(part));
 }

@@ -9,18 +9,18 @@ import type { InputMark } from '../tab/contract.js';
  */
 const startAgesMs = [15_000, 60_000];
 /** While the user is idle, the second spare worker catches up with the current time in steps of this size. */
-const strideMs = 30_000;
+const catchUpStepMs = 30_000;
 
 /**
  * Returns the times at which spare workers should wait, the most important first. The first worker pauses
  * just before the user's last action. The second worker pauses before the second-to-last action or, if the
  * user is idle, near the current time.
  */
-export function spareTimes(inputs: readonly InputMark[], nowMs: number): number[] {
+export function spareWorkerTimes(inputs: readonly InputMark[], nowMs: number): number[] {
   const actionTimesMs = inputs.filter(({ isFollowUp }) => !isFollowUp).map(({ atMs }) => atMs);
   const [lastActionAtMs, previousActionAtMs] = new Set(actionTimesMs.toReversed());
-  const roundedNowMs = nowMs - (nowMs % strideMs);
-  return [lastActionAtMs, roundedNowMs - (lastActionAtMs ?? 0) >= strideMs ? roundedNowMs : previousActionAtMs]
+  const roundedNowMs = nowMs - (nowMs % catchUpStepMs);
+  return [lastActionAtMs, roundedNowMs - (lastActionAtMs ?? 0) >= catchUpStepMs ? roundedNowMs : previousActionAtMs]
     .filter((timeMs) => timeMs !== undefined)
     .slice(0, startAgesMs.filter((ageMs) => nowMs >= ageMs).length);
 }

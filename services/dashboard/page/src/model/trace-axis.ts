@@ -16,10 +16,10 @@ const tickIntervalsMs = [
  * object keeps its trace ID, so a pod that is replaced minutes later adds spans to the trace of its rollout.
  */
 export function endOfFirstBurst(spans: readonly Pick<SpanRecord, 'startMs' | 'endMs'>[]): number {
-  const sorted = spans.toSorted((a, b) => a.startMs - b.startMs);
-  const startMs = sorted[0]?.startMs ?? 0;
+  const sortedSpans = spans.toSorted((a, b) => a.startMs - b.startMs);
+  const startMs = sortedSpans[0]?.startMs ?? 0;
   let endMs = startMs;
-  for (const span of sorted) {
+  for (const span of sortedSpans) {
     if (span.startMs - endMs > Math.max(pauseMsMin, endMs - startMs)) break;
     endMs = Math.max(endMs, span.endMs);
   }
@@ -27,7 +27,7 @@ export function endOfFirstBurst(spans: readonly Pick<SpanRecord, 'startMs' | 'en
 }
 
 /** Returns labelled axis ticks at round intervals from 0 to `lengthMs`. */
-export function ticksOf(lengthMs: number): { readonly atMs: number; readonly text: string }[] {
+export function computeTicks(lengthMs: number): { readonly atMs: number; readonly text: string }[] {
   const stepMs = tickIntervalsMs.find((step) => lengthMs / step < ticksMax) ?? lengthMs;
   const units = [
     { name: 'h', ms: 3_600_000 },

@@ -78,7 +78,7 @@ export interface SequenceArrow {
  * Returns the messages of a sequence diagram. There is an arrow wherever a span and its cause belong to
  * different components. A leaf span within one component becomes an arrow from that component to itself.
  */
-export function sequenceOf(nodes: readonly TimelineNode[]): {
+export function buildSequence(nodes: readonly TimelineNode[]): {
   readonly lanes: string[];
   readonly arrows: SequenceArrow[];
 } {
@@ -115,7 +115,7 @@ export function spanGroupOf({ name }: SpanRecord): keyof typeof spanGroups {
 }
 
 const requestPathPattern = /^\/apis?\/(?:[^/]+\/)?v\d\w*\/(?:namespaces\/([^/]+)\/)?([^/]+)(?:\/([^/]+))?/;
-const storeKey = /^\/registry\/[^/]+\/([^/]+)\/(.+)$/;
+const storeKeyPattern = /^\/registry\/[^/]+\/([^/]+)\/(.+)$/;
 
 /**
  * Returns `default/web` for both `/apis/apps/v1/namespaces/default/deployments/web` and
@@ -124,7 +124,7 @@ const storeKey = /^\/registry\/[^/]+\/([^/]+)\/(.+)$/;
 export function objectOfPath(path: string): string {
   const [pathname = ''] = path.split('?');
   const requestMatch = requestPathPattern.exec(pathname);
-  if (requestMatch === null) return storeKey.exec(pathname)?.[2] ?? pathname;
+  if (requestMatch === null) return storeKeyPattern.exec(pathname)?.[2] ?? pathname;
   return [requestMatch[1], requestMatch[3]].filter((part) => part !== undefined).join('/');
 }
 

@@ -1,6 +1,6 @@
 import type { Route } from './routes.js';
 
-const spacing = 6;
+const pointSpacing = 6;
 
 /**
  * A line in the topology diagram along which messages are animated. The line is sampled at equal distances,
@@ -11,16 +11,16 @@ export interface Track {
   readonly points: Route;
 }
 
-export function trackOf(route: Route): Track {
+export function buildTrack(route: Route): Track {
   const [firstPoint] = route;
   if (firstPoint === undefined) throw new Error('a route has two points at least');
   const points = [firstPoint];
   let length = 0;
-  let untilNextPoint = spacing;
+  let untilNextPoint = pointSpacing;
   route.slice(1).forEach((to, index) => {
     const from = route[index] ?? to;
     const segmentLength = Math.hypot(to.x - from.x, to.y - from.y);
-    for (; untilNextPoint <= segmentLength; untilNextPoint += spacing) {
+    for (; untilNextPoint <= segmentLength; untilNextPoint += pointSpacing) {
       const fraction = untilNextPoint / segmentLength;
       points.push({ x: from.x + (to.x - from.x) * fraction, y: from.y + (to.y - from.y) * fraction });
     }
@@ -44,12 +44,12 @@ export function moveAlong(
     0,
     Math.min(length, position.isReversed ? length - position.distance : position.distance),
   );
-  const index = Math.min(points.length - 2, Math.floor(distance / spacing));
+  const index = Math.min(points.length - 2, Math.floor(distance / pointSpacing));
   const [from, to] = [points[index], points[index + 1]];
   if (from === undefined || to === undefined) return;
   const [dx, dy] = [to.x - from.x, to.y - from.y];
   const segmentLength = Math.hypot(dx, dy) || 1;
-  const remainder = Math.min(segmentLength, distance - index * spacing);
+  const remainder = Math.min(segmentLength, distance - index * pointSpacing);
   const sideOffset = position.isReversed ? -position.sideOffset : position.sideOffset;
   result.x = from.x + (dx * remainder - dy * sideOffset) / segmentLength;
   result.y = from.y + (dy * remainder + dx * sideOffset) / segmentLength;

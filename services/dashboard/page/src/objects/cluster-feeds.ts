@@ -16,7 +16,7 @@ import { isObject } from '@kubelab/api/json';
 import { quantityValue } from '@kubelab/api/quantity';
 import { useEffect, useMemo, useState } from 'preact/hooks';
 import { ApiError, list } from '../api.js';
-import { type SliceState, sliceState } from '../model/empty-services.js';
+import { type SliceState, toSliceState } from '../model/empty-services.js';
 import { poll } from './clock.js';
 import type { Feed, FeedOptions } from './feed.js';
 import { type NodeCard, toNodeCard } from './model/nodes.js';
@@ -86,7 +86,7 @@ export function useSlices(): Feed<SliceState> | undefined {
     path: '/apis/discovery.k8s.io/v1/endpointslices',
     labelSelector: 'endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io',
     include: 'Object' as const,
-    project: (row) => sliceState(objectOf<EndpointSlice>(row)),
+    project: (row) => toSliceState(objectOf<EndpointSlice>(row)),
   }));
 }
 
@@ -102,14 +102,14 @@ export function useWorkloads(
   namespace: string,
 ): Feed<Workload> | undefined {
   const group = resource === 'jobs' ? 'batch' : 'apps';
-  const scope = namespace === '' ? '' : `/namespaces/${namespace}`;
-  const path = `/apis/${group}/v1${scope}/${resource}`;
+  const namespacePath = namespace === '' ? '' : `/namespaces/${namespace}`;
+  const path = `/apis/${group}/v1${namespacePath}/${resource}`;
   return useFeed(path, () => ({ path, include: 'Object' as const, project: workloadConverters[resource] }));
 }
 
 export function useReplicaSets(namespace: string): Feed<ReplicaSetCard> | undefined {
-  const scope = namespace === '' ? '' : `/namespaces/${namespace}`;
-  const path = `/apis/apps/v1${scope}/replicasets`;
+  const namespacePath = namespace === '' ? '' : `/namespaces/${namespace}`;
+  const path = `/apis/apps/v1${namespacePath}/replicasets`;
   return useFeed(path, () => ({
     path,
     include: 'Object' as const,
@@ -125,31 +125,31 @@ export interface NodeUsage {
 
 /** Returns the current resource use of nodes, from metrics.k8s.io. */
 export function useNodeMetrics(): NodeUsage {
-  const [use, setUse] = useState<NodeUsage>({ byNode: new Map(), unavailableReason: '' });
+  const [nodeUsage, setNodeUsage] = useState<NodeUsage>({ byNode: new Map(), unavailableReason: '' });
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     const refresh = async () => {
       try {
-        const { items } = await list('/apis/metrics.k8s.io/v1beta1/nodes', {}, unmounted.signal);
+        const { items } = await list('/apis/metrics.k8s.io/v1beta1/nodes', {}, abortController.signal);
         const byNode = new Map(items.map(({ metadata, usage }) => [metadata.name, parseUsage(usage)]));
-        setUse({ byNode, unavailableReason: byNode.size === 0 ? 'No kubelet reports node usage.' : '' });
+        setNodeUsage({ byNode, unavailableReason: byNode.size === 0 ? 'No kubelet reports node usage.' : '' });
       } catch (error) {
-        if (unmounted.signal.aborted) return;
+        if (abortController.signal.aborted) return;
         if (!(error instanceof Error)) throw error;
         const isApiMissing = error instanceof ApiError && error.code === 404;
-        setUse((previousUsage) => ({
+        setNodeUsage((previousUsage) => ({
           ...previousUsage,
           unavailableReason: isApiMissing ? 'The metrics.k8s.io API is not available.' : error.message,
         }));
       }
     };
-    const stop = poll(refresh, metricsPollMs);
+    const stopPolling = poll(refresh, metricsPollMs);
     return () => {
-      unmounted.abort();
-      stop();
+      abortController.abort();
+      stopPolling();
     };
   }, []);
-  return use;
+  return nodeUsage;
 }
 
 function parseUsage(usage: unknown): Amounts {

@@ -15,17 +15,17 @@ export function ConditionList({ object }: { readonly object: JsonObject }) {
     <ul class="o-conditions" aria-label="Conditions">
       {conditions.map((condition) => {
         const type = String(condition.type);
-        const since = Date.parse(String(condition.lastTransitionTime));
+        const transitionAtMs = Date.parse(String(condition.lastTransitionTime));
         const details = [condition.reason, condition.message].filter(
           (part) => typeof part === 'string' && part !== '',
         );
         return (
-          <li key={type} class={`badge ${toneOf(type, String(condition.status))}`} title={details.join(': ')}>
+          <li key={type} class={`badge ${badgeClassOf(type, String(condition.status))}`} title={details.join(': ')}>
             {type} {String(condition.status)}
-            {Number.isNaN(since) ? null : (
+            {Number.isNaN(transitionAtMs) ? null : (
               <span class="o-faint">
                 {' for '}
-                <Age since={since} />
+                <Age sinceMs={transitionAtMs} />
               </span>
             )}
           </li>
@@ -35,7 +35,7 @@ export function ConditionList({ object }: { readonly object: JsonObject }) {
   );
 }
 
-function toneOf(type: string, status: string): string {
+function badgeClassOf(type: string, status: string): string {
   if (status === 'Unknown') return 'badge-warn';
   // These conditions only report that an optional feature is missing, so they get a neutral badge.
   if (missingFeatureNotes.has(type) && status === 'False') return '';

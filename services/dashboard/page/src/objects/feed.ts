@@ -173,12 +173,12 @@ export class Feed<Item extends { readonly key: string }> {
         await listSlots.run(() => requestJson(this.#options.path, { query, accept: tableMediaType, signal })),
         items,
       );
-      if (this.items.size === 0 && table.continueToken !== '') this.#show(items, undefined);
+      if (this.items.size === 0 && table.continueToken !== '') this.#publishItems(items, undefined);
       continueToken = table.continueToken;
       this.#revision = table.resourceVersion;
     } while (continueToken !== '' && items.length < itemsMax);
     this.#retryMs = retryMinMs;
-    this.#show(items, undefined);
+    this.#publishItems(items, undefined);
   }
 
   #readLastKnown(signal: AbortSignal): Promise<LastKnownFacts> {
@@ -190,7 +190,7 @@ export class Feed<Item extends { readonly key: string }> {
     const items: Item[] = [];
     this.#appendRows(table, items);
     // An incomplete list must not remove objects that the dashboard already knows.
-    this.#show(table.isComplete ? items : [...this.items.items(), ...items], {
+    this.#publishItems(table.isComplete ? items : [...this.items.items(), ...items], {
       asOfMs: table.asOfMs,
       isComplete: table.isComplete,
     });
@@ -205,7 +205,7 @@ export class Feed<Item extends { readonly key: string }> {
     return table;
   }
 
-  #show(items: readonly Item[], lastKnown: LastKnownFacts | undefined): void {
+  #publishItems(items: readonly Item[], lastKnown: LastKnownFacts | undefined): void {
     this.items.replace(items);
     this.#state.value = { kind: lastKnown === undefined ? 'live' : 'last-known' };
     markLastKnown(this, lastKnown);

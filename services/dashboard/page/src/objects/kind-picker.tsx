@@ -14,12 +14,12 @@ export function KindPicker(props: {
   const id = useId();
   const inputRef = useRef<HTMLInputElement>(null);
   const [isOpen, setOpen] = useState(false);
-  const [searchText, setText] = useState('');
-  const [activeIndex, setAt] = useState(0);
+  const [searchText, setSearchText] = useState('');
+  const [activeIndex, setActiveIndex] = useState(0);
   const matches = isOpen ? searchKinds(props.kinds, searchText) : [];
-  const show = () => {
-    setText('');
-    setAt(0);
+  const openList = () => {
+    setSearchText('');
+    setActiveIndex(0);
     setOpen(true);
     void loadKinds();
   };
@@ -31,8 +31,8 @@ export function KindPicker(props: {
   const onKeyDown = (event: KeyboardEvent) => {
     if (event.key === 'Enter') pick(matches[activeIndex]);
     else if (event.key === 'Escape') pick(undefined);
-    else if (event.key === 'ArrowDown') setAt(Math.min(matches.length - 1, activeIndex + 1));
-    else if (event.key === 'ArrowUp') setAt(Math.max(0, activeIndex - 1));
+    else if (event.key === 'ArrowDown') setActiveIndex(Math.min(matches.length - 1, activeIndex + 1));
+    else if (event.key === 'ArrowUp') setActiveIndex(Math.max(0, activeIndex - 1));
     else return;
     event.preventDefault();
     document.getElementById(`${id}-${activeIndex}`)?.scrollIntoView({ block: 'nearest' });
@@ -53,11 +53,11 @@ export function KindPicker(props: {
         spellcheck={false}
         placeholder={title}
         value={isOpen ? searchText : title}
-        onFocus={show}
+        onFocus={openList}
         onBlur={() => setOpen(false)}
         onInput={(event) => {
-          setText(event.currentTarget.value);
-          setAt(0);
+          setSearchText(event.currentTarget.value);
+          setActiveIndex(0);
         }}
         onKeyDown={onKeyDown}
       />

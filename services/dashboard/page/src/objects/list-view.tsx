@@ -16,7 +16,7 @@ import {
   type Row,
   parseRow,
   selectColumns,
-  wordsOf,
+  splitWords,
 } from './model/table.js';
 import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from './parts.js';
 import { listLink, objectLink } from './places.js';
@@ -29,7 +29,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
   const namespace = kind.namespaced ? (query.get('ns') ?? '') : '';
   const labels = query.get('labels') ?? '';
   const searchText = query.get('q') ?? '';
-  const wide = query.get('wide') === '1';
+  const isWide = query.get('wide') === '1';
   const feed = useFeed(`${kindKey(kind)} ${kind.version} ${namespace} ${labels}`, () => ({
     path: pathOf(kind, { namespace }),
     include: 'Metadata' as const,
@@ -37,14 +37,14 @@ export function ListView({ kind }: { readonly kind: Kind }) {
     watchable: kind.verbs.includes('watch'),
     project: parseRow,
   }));
-  const search = useRef<HTMLInputElement>(null);
+  const searchRef = useRef<HTMLInputElement>(null);
   useEffect(() => {
     const onKey = (event: KeyboardEvent) => {
-      const typing =
+      const isTyping =
         event.target instanceof HTMLElement && /^(INPUT|TEXTAREA|SELECT)$/.test(event.target.tagName);
-      if (event.key !== '/' || typing) return;
+      if (event.key !== '/' || isTyping) return;
       event.preventDefault();
-      search.current?.focus();
+      searchRef.current?.focus();
     };
     addEventListener('keydown', onKey);
     return () => removeEventListener('keydown', onKey);
@@ -76,7 +76,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
           <label class="o-inline">
             <span>Find</span>
             <input
-              ref={search}
+              ref={searchRef}
               class="input"
               type="search"
               placeholder="any text (press /)"
@@ -87,7 +87,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
           <label class="o-inline o-check">
             <input
               type="checkbox"
-              checked={wide}
+              checked={isWide}
               onChange={(event) => setQuery({ wide: event.currentTarget.checked ? '1' : '' })}
             />
             <span>All columns</span>
@@ -102,7 +102,7 @@ export function ListView({ kind }: { readonly kind: Kind }) {
           feed={feed}
           kind={kind}
           searchText={searchText}
-          wide={wide}
+          isWide={isWide}
           showNamespace={kind.namespaced && namespace === ''}
         />
       )}
@@ -132,18 +132,18 @@ function Rows(props: {
   readonly feed: Feed<Row>;
   readonly kind: Kind;
   readonly searchText: string;
-  readonly wide: boolean;
+  readonly isWide: boolean;
   readonly showNamespace: boolean;
 }) {
   const { feed, kind, showNamespace } = props;
   const [order, setOrder] = useState<SortOrder>({ column: -1, descending: false });
   const version = feed.version.value;
   const allColumns = feed.columns.value;
-  const layout = { isWide: props.wide, isPhone: isPhone.value, showNamespace };
+  const layout = { isWide: props.isWide, isPhone: isPhone.value, showNamespace };
   const visibleColumns = useMemo(() => selectColumns(allColumns, layout), [allColumns, ...Object.values(layout)]);
   const columns = useMemo(() => visibleColumns.map(({ column }) => column), [visibleColumns]);
   const rows = useMemo(() => {
-    const words = wordsOf(props.searchText);
+    const words = splitWords(props.searchText);
     const projectedRows = feed.items.items().map((row) => {
       return { ...row, cells: visibleColumns.map(({ cellOf }) => cellOf(row)) };
     });

@@ -1,7 +1,7 @@
 import './objects.css';
 import { messageOf } from '@kubelab/world/helpers';
 import { useMemo, useState } from 'preact/hooks';
-import { requestJson, sampledTraceparent } from '../api.js';
+import { requestJson, createSampledTrace } from '../api.js';
 import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { useNodeMetrics, useNodes, usePods } from './cluster-feeds.js';
@@ -12,7 +12,7 @@ import {
   type NodeCard,
   type NodeLoad,
   computeNodeLoads,
-  shareOf,
+  usageFractions,
   taintText,
   zoneOf,
 } from './model/nodes.js';
@@ -136,7 +136,7 @@ function Card({ load }: { readonly load: NodeLoad }) {
       </div>
       <p class="muted o-about">
         {zoneOf(node) === undefined ? null : `zone ${zoneOf(node)}, `}
-        {node.about}, <Age since={node.createdMs} />
+        {node.about}, <Age sinceMs={node.createdMs} />
       </p>
       <Meter
         title="CPU"
@@ -228,14 +228,14 @@ function Meter(props: {
   readonly format: (amount: number) => string;
 }) {
   const { title, amounts, format } = props;
-  const share = shareOf(amounts.requested, amounts.used, amounts.allocatable);
+  const fractions = usageFractions(amounts.requested, amounts.used, amounts.allocatable);
   const summary = `${format(amounts.requested)} requested${amounts.used === undefined ? '' : `, ${format(amounts.used)} used`}`;
   const tooltip = `${format(amounts.allocatable)} allocatable of ${format(amounts.capacity)}; limits add up to ${format(amounts.limit)}`;
   return (
     <div class="o-meter" title={tooltip}>
       <div class="o-meter-head">
         <h3>{title}</h3>
-        <span class={share.isOvercommitted ? 'o-bad' : 'muted'}>{summary}</span>
+        <span class={fractions.isOvercommitted ? 'o-bad' : 'muted'}>{summary}</span>
         <span class="spacer" />
         <span class="number">{format(amounts.allocatable)}</span>
       </div>
@@ -248,11 +248,11 @@ function Meter(props: {
       />
       <div class="o-track" aria-hidden="true">
         <div
-          class={`o-fill${share.isOvercommitted ? ' o-over' : ''}`}
-          style={{ width: `${(share.requested * 100).toFixed(1)}%` }}
+          class={`o-fill${fractions.isOvercommitted ? ' o-over' : ''}`}
+          style={{ width: `${(fractions.requested * 100).toFixed(1)}%` }}
         />
-        {share.used === undefined ? null : (
-          <div class="o-used" style={{ width: `${(share.used * 100).toFixed(1)}%` }} />
+        {fractions.used === undefined ? null : (
+          <div class="o-used" style={{ width: `${(fractions.used * 100).toFixed(1)}%` }} />
         )}
       </div>
     </div>
@@ -268,7 +268,7 @@ function CordonButton({ node }: { readonly node: NodeCard }) {
       method: 'PATCH',
       body: patch.body,
       contentType: patch.type,
-      traceparent: sampledTraceparent().traceparent,
+      traceparent: createSampledTrace().traceparent,
     }).then(
       () => setError(''),
       (failure: unknown) => setError(messageOf(failure)),

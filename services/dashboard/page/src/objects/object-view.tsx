@@ -98,7 +98,7 @@ function ObjectHeader(props: {
           {Number.isNaN(createdAtMs) ? null : (
             <>
               {', '}
-              <Age since={createdAtMs} /> old
+              <Age sinceMs={createdAtMs} /> old
             </>
           )}
         </span>

@@ -5,7 +5,7 @@ import { nowMs } from './clock.js';
 
 /** The banner appears only for data older than this, so that a normal etcd election does not trigger it. */
 const gracePeriodMs = 3_000;
-const titles = {
+const titleByState = {
   current: 'The API has not responded yet.',
   cached: 'The API cannot read from etcd.',
   unreachable: 'No apiserver is responding.',
@@ -23,7 +23,7 @@ export function ObjectsBanner() {
   const ageMs = timestampsMs.length === 0 ? undefined : nowMs.value - Math.min(...timestampsMs);
   if (ageMs !== undefined && ageMs < gracePeriodMs) return null;
   return (
-    <Banner tone="warn" title={titles[health.state]}>
+    <Banner tone="warn" title={titleByState[health.state]}>
       Objects show their last known state,{' '}
       {ageMs === undefined ? 'of unknown age' : `from ${ageText(ageMs)} ago`}.
       {lists.every(({ isComplete }) => isComplete) ? '' : ' Some may be missing.'}

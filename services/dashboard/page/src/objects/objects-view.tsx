@@ -1,5 +1,5 @@
 import './objects.css';
-import { route, segments } from '../router.js';
+import { route, pathSegments } from '../router.js';
 import { kinds, useKinds } from './discovery.js';
 import { ListView, UnknownKind } from './list-view.js';
 import { findKind, kindKey } from './model/kinds.js';
@@ -12,7 +12,7 @@ import { parseNamespaceSegment } from './places.js';
  */
 export default function ObjectsView() {
   useKinds();
-  const [kindName = 'pods', namespace, name] = segments(route.value.path, '/objects');
+  const [kindName = 'pods', namespace, name] = pathSegments(route.value.path, '/objects');
   const kind = findKind(kinds.value ?? [], kindName);
   if (kind === undefined) return <UnknownKind kindName={kindName} />;
   if (namespace === undefined || name === undefined) return <ListView key={kindKey(kind)} kind={kind} />;

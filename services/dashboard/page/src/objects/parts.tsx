@@ -11,7 +11,7 @@ import { Notice } from '../ui/notice.js';
 import { apiState } from './api-health.js';
 import { nowMs } from './clock.js';
 import type { FeedState } from './feed.js';
-import { type PodCell, type PodTone, toneLabels, tones } from './model/pods.js';
+import { type PodCell, type PodTone, toneLabels, podTones } from './model/pods.js';
 import { podLink } from './places.js';
 
 /** Shows an error and advice about it. */
@@ -55,19 +55,19 @@ export function Spinner({ subject }: { readonly subject: string }) {
 
 /** Returns the names of the namespaces, or undefined if they cannot be listed. */
 function useNamespaces(): readonly string[] | undefined {
-  const [namespaces, setNames] = useState<readonly string[] | undefined>([]);
+  const [namespaces, setNamespaces] = useState<readonly string[] | undefined>([]);
   useEffect(() => {
-    if (apiState.value === 'unreachable') return setNames(undefined);
-    const unmounted = new AbortController();
+    if (apiState.value === 'unreachable') return setNamespaces(undefined);
+    const abortController = new AbortController();
     list(
       '/api/v1/namespaces',
       apiState.value === 'cached' ? { resourceVersion: 0 } : {},
-      unmounted.signal,
+      abortController.signal,
     ).then(
-      ({ items }) => setNames(items.map(({ metadata }) => metadata.name)),
-      () => unmounted.signal.aborted || setNames(undefined),
+      ({ items }) => setNamespaces(items.map(({ metadata }) => metadata.name)),
+      () => abortController.signal.aborted || setNamespaces(undefined),
     );
-    return () => unmounted.abort();
+    return () => abortController.abort();
   }, [apiState.value]);
   return namespaces;
 }
@@ -115,7 +115,7 @@ export function Dialog(props: {
   readonly onClose: () => void;
 }) {
   const dialog = useRef<HTMLDialogElement>(null);
-  const title = useId();
+  const titleId = useId();
   const [error, setError] = useState('');
   const [isBusy, setBusy] = useState(false);
   // useEffect would wait for the next frame, and keys pressed until then would miss the dialog.
@@ -134,8 +134,8 @@ export function Dialog(props: {
     }
   };
   return (
-    <dialog ref={dialog} class="o-dialog" aria-labelledby={title} onClose={props.onClose}>
-      <h2 id={title}>{props.title}</h2>
+    <dialog ref={dialog} class="o-dialog" aria-labelledby={titleId} onClose={props.onClose}>
+      <h2 id={titleId}>{props.title}</h2>
       <div class="o-dialog-body">{props.children}</div>
       {error === '' ? null : (
         <p class="o-error" role="alert">
@@ -160,8 +160,8 @@ export function Dialog(props: {
 }
 
 /** Shows an age that updates itself, without redrawing anything else. */
-export function Age({ since }: { readonly since: number }) {
-  return <>{formatAge(nowMs.value - since)}</>;
+export function Age({ sinceMs }: { readonly sinceMs: number }) {
+  return <>{formatAge(nowMs.value - sinceMs)}</>;
 }
 
 /**
@@ -193,8 +193,8 @@ export function PodCells({ pods, max = 400 }: { readonly pods: readonly PodCell[
   );
 }
 
-function areSame(some: readonly PodCell[], right: readonly PodCell[]): boolean {
-  return some.length === right.length && some.every((pod, index) => pod === right[index]);
+function areSame(left: readonly PodCell[], right: readonly PodCell[]): boolean {
+  return left.length === right.length && left.every((pod, index) => pod === right[index]);
 }
 
 export function ToneLegend({ pods }: { readonly pods: readonly PodCell[] }) {
@@ -203,7 +203,7 @@ export function ToneLegend({ pods }: { readonly pods: readonly PodCell[] }) {
   return (
     <ul class="o-legend" aria-label="Pods by state">
       {pods.length === 0 ? null : <li>Pods:</li>}
-      {tones
+      {podTones
         .filter((tone) => counts.has(tone))
         .map((tone) => (
           <li key={tone}>

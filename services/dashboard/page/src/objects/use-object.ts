@@ -33,11 +33,11 @@ export function useObject(
       project: keyedObjectOf,
     }),
   );
-  const [lastSeenObject, setLast] = useState<JsonObject | undefined>(undefined);
+  const [lastSeenObject, setLastSeenObject] = useState<JsonObject | undefined>(undefined);
   const version = feed?.version.value;
   const [item] = feed?.items.items() ?? [];
   useEffect(() => {
-    if (item !== undefined) setLast(item.object);
+    if (item !== undefined) setLastSeenObject(item.object);
   }, [item, version]);
   const state = feed?.state.value ?? { kind: 'loading' };
   const object = item?.object ?? lastSeenObject;

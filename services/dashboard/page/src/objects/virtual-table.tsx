@@ -26,37 +26,37 @@ export interface VirtualTableProps {
  */
 export function VirtualTable({ label, columns, rows, order, onSort, linkOf }: VirtualTableProps) {
   const bodyRef = useRef<HTMLDivElement>(null);
-  const [view, setView] = useState({ top: 0, height: 600 });
-  const [activeKey, setActive] = useState('');
+  const [viewport, setViewport] = useState({ top: 0, height: 600 });
+  const [activeKey, setActiveKey] = useState('');
   useLayoutEffect(() => {
     const element = bodyRef.current;
     if (element === null) return;
-    const measure = () => setView({ top: element.scrollTop, height: element.clientHeight });
+    const measure = () => setViewport({ top: element.scrollTop, height: element.clientHeight });
     measure();
     const observer = new ResizeObserver(measure);
     observer.observe(element);
     return () => observer.disconnect();
   }, []);
-  const firstIndex = Math.max(0, Math.floor(view.top / rowPixels) - overscanRows);
-  const endIndex = Math.min(rows.length, Math.ceil((view.top + view.height) / rowPixels) + overscanRows);
+  const firstIndex = Math.max(0, Math.floor(viewport.top / rowPixels) - overscanRows);
+  const endIndex = Math.min(rows.length, Math.ceil((viewport.top + viewport.height) / rowPixels) + overscanRows);
   const now = nowMs.value;
-  const template = useTemplate(columns, rows, now);
+  const template = useGridTemplate(columns, rows, now);
   const activeIndex = rows.findIndex(({ key }) => key === activeKey);
   const onKeyDown = (event: KeyboardEvent) => {
     // Ignore keys that are pressed on the sort buttons.
     if (event.target !== event.currentTarget) return;
-    const rowsPerPage = Math.max(1, Math.floor(view.height / rowPixels) - 1);
+    const rowsPerPage = Math.max(1, Math.floor(viewport.height / rowPixels) - 1);
     const nextIndex = rowIndexAfterKey(event.key, activeIndex, rows.length, rowsPerPage);
     const row = rows[nextIndex ?? activeIndex];
     if (event.key === 'Enter' && row !== undefined) location.hash = linkOf(row).slice(1);
     if (nextIndex === undefined || row === undefined) return;
     event.preventDefault();
-    setActive(row.key);
+    setActiveKey(row.key);
     const top = nextIndex * rowPixels;
     if (bodyRef.current === null) return;
     if (top < bodyRef.current.scrollTop) bodyRef.current.scrollTop = top;
-    else if (top + rowPixels > bodyRef.current.scrollTop + view.height)
-      bodyRef.current.scrollTop = top + rowPixels - view.height;
+    else if (top + rowPixels > bodyRef.current.scrollTop + viewport.height)
+      bodyRef.current.scrollTop = top + rowPixels - viewport.height;
   };
   return (
     <div
@@ -79,7 +79,7 @@ export function VirtualTable({ label, columns, rows, order, onSort, linkOf }: Vi
         role="presentation"
         ref={bodyRef}
         onScroll={(event) =>
-          setView({ top: event.currentTarget.scrollTop, height: event.currentTarget.clientHeight })
+          setViewport({ top: event.currentTarget.scrollTop, height: event.currentTarget.clientHeight })
         }
       >
         <div class="o-grid-all" role="presentation" style={{ height: `${rows.length * rowPixels}px` }}>
@@ -93,7 +93,7 @@ export function VirtualTable({ label, columns, rows, order, onSort, linkOf }: Vi
               now={now}
               isActive={row.key === activeKey}
               href={linkOf(row)}
-              onChoose={() => setActive(row.key)}
+              onChoose={() => setActiveKey(row.key)}
             />
           ))}
         </div>
@@ -198,7 +198,7 @@ function cellClass(column: Column, text: string): string {
  * Computes the widths of the columns from their texts. Wide columns share the remaining space. Computed again
  * if the columns change or if there are many more rows.
  */
-function useTemplate(columns: readonly Column[], rows: readonly Row[], now: number): string {
+function useGridTemplate(columns: readonly Column[], rows: readonly Row[], now: number): string {
   const cache = useRef({ columns, rows: -1, template: '' });
   const hasDoubled = rows.length > 2 * cache.current.rows;
   if (cache.current.columns !== columns || cache.current.rows <= 0 || hasDoubled) {

@@ -38,14 +38,14 @@ export default function WhyView() {
 
 function PodPicker({ namespace, name }: { readonly namespace: string; readonly name: string }) {
   const [ns, setNs] = useState(namespace);
-  const [podNames, setNames] = useState<readonly string[]>([]);
+  const [podNames, setPodNames] = useState<readonly string[]>([]);
   useEffect(() => {
-    const unmounted = new AbortController();
-    list(`/api/v1/namespaces/${encodeURIComponent(ns)}/pods`, { limit: 2_000 }, unmounted.signal).then(
-      ({ items }) => setNames(items.map(({ metadata }) => metadata.name)),
-      () => setNames([]),
+    const abortController = new AbortController();
+    list(`/api/v1/namespaces/${encodeURIComponent(ns)}/pods`, { limit: 2_000 }, abortController.signal).then(
+      ({ items }) => setPodNames(items.map(({ metadata }) => metadata.name)),
+      () => setPodNames([]),
     );
-    return () => unmounted.abort();
+    return () => abortController.abort();
   }, [ns]);
   return (
     <>
@@ -73,12 +73,12 @@ function Decisions({ pod }: { readonly pod: string }) {
   const [decisions, setDecisions] = useState<readonly Decision[] | undefined>(undefined);
   const [dryRunDecision, setDryRunDecision] = useState<Decision | undefined>(undefined);
   const [error, setError] = useState('');
-  const [attemptIndex, setAt] = useState(0);
+  const [attemptIndex, setAttemptIndex] = useState(0);
   const schedulers = schedulerNames();
   const showError = (failure: unknown) => setError(messageOf(failure));
   useEffect(() => {
     setDryRunDecision(undefined);
-    setAt(0);
+    setAttemptIndex(0);
     setError('');
     readDecisions(schedulers, pod).then(setDecisions, showError);
   }, [pod, schedulers.join()]);
@@ -113,7 +113,7 @@ function Decisions({ pod }: { readonly pod: string }) {
               class="input"
               value={attemptIndex}
               onChange={(event) => {
-                setAt(Number(event.currentTarget.value));
+                setAttemptIndex(Number(event.currentTarget.value));
                 setDryRunDecision(undefined);
               }}
             >
@@ -194,13 +194,13 @@ function DecisionCard({
   const { node, outcome, nominatedNode, message, feasible, looked: evaluatedCount, nodes, attempt, profile, tookMs, timeMs } =
     decision;
   const title = placementText(outcome === 'scheduled' ? node : undefined, isDryRun);
-  const when = isDryRun ? 'now' : `attempt ${attempt} at ${clockText(timeMs).slice(0, 8)}`;
+  const timeLabel = isDryRun ? 'now' : `attempt ${attempt} at ${clockText(timeMs).slice(0, 8)}`;
   return (
     <>
       <div class={`o-verdict o-verdict-${outcome === 'scheduled' ? 'good' : 'bad'}`} role="status">
         <strong>{title}</strong>
         <span>
-          {when}, {profile}, {tookMs.toFixed(2)} ms. {feasible} of {evaluatedCount} checked nodes were feasible; the
+          {timeLabel}, {profile}, {tookMs.toFixed(2)} ms. {feasible} of {evaluatedCount} checked nodes were feasible; the
           cluster has {nodes}.
         </span>
         {message === '' ? null : <p>{message}</p>}
@@ -220,7 +220,7 @@ function Matrix({ decision }: { readonly decision: Decision }) {
   const { columns, rows, unnamedRejections } = buildDecisionMatrix(decision);
   const highestScore = Math.max(
     1,
-    ...rows.flatMap(({ cells }) => cells.map((cell) => (cell.kind === 'score' ? cell.weighted : 0))),
+    ...rows.flatMap(({ cells }) => cells.map((cell) => (cell.kind === 'score' ? cell.weightedScore : 0))),
   );
   return (
     <>
@@ -280,13 +280,13 @@ function Cell({ cell, highestScore }: { readonly cell: MatrixCell; readonly high
       </td>
     );
   return (
-    <td class="number o-cell-score" title={`Score ${cell.score}, weighted score ${cell.weighted}`}>
+    <td class="number o-cell-score" title={`Score ${cell.score}, weighted score ${cell.weightedScore}`}>
       <span
         class="o-score"
-        style={{ width: `${Math.round((cell.weighted / highestScore) * 100)}%` }}
+        style={{ width: `${Math.round((cell.weightedScore / highestScore) * 100)}%` }}
         aria-hidden="true"
       />
-      <span>{cell.weighted}</span>
+      <span>{cell.weightedScore}</span>
     </td>
   );
 }

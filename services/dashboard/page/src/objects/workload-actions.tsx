@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { messageOf } from '@kubelab/world/helpers';
 import { useEffect, useState } from 'preact/hooks';
-import { requestJson, list, sampledTraceparent } from '../api.js';
+import { requestJson, list, createSampledTrace } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
 import { link } from '../router.js';
 import { type Patch, pausePatch, restartPatch, scalePatch, undoPatch } from './model/rollout-patches.js';
@@ -22,11 +22,11 @@ export function WorkloadActions(props: {
 }) {
   const { workload } = props;
   const { kind, paused } = workload;
-  const [openDialog, setOpen] = useState<OpenDialog>('none');
+  const [openDialog, setOpenDialog] = useState<OpenDialog>('none');
   const [error, setError] = useState('');
   const [traceId, setTraceId] = useState('');
-  const send = async (patch: Patch, subresource = '') => {
-    const trace = sampledTraceparent();
+  const sendPatch = async (patch: Patch, subresource = '') => {
+    const trace = createSampledTrace();
     await requestJson(`${pathOfWorkload(workload)}${subresource}`, {
       method: 'PATCH',
       body: patch.body,
@@ -37,10 +37,10 @@ export function WorkloadActions(props: {
     setError('');
     setTraceId(trace.traceId);
   };
-  const sendNow = (patch: Patch) => {
-    send(patch).catch((failure: unknown) => setError(messageOf(failure)));
+  const sendWithoutDialog = (patch: Patch) => {
+    sendPatch(patch).catch((failure: unknown) => setError(messageOf(failure)));
   };
-  const close = () => setOpen('none');
+  const close = () => setOpenDialog('none');
   return (
     <div class="o-actions">
       {error === '' ? null : (
@@ -54,24 +54,24 @@ export function WorkloadActions(props: {
         </a>
       )}
       {kind === 'Deployment' || kind === 'StatefulSet' ? (
-        <ActionButton text="Scale" workload={workload} onClick={() => setOpen('scale')} />
+        <ActionButton text="Scale" workload={workload} onClick={() => setOpenDialog('scale')} />
       ) : null}
       {kind === 'Job' ? null : (
-        <ActionButton text="Restart" workload={workload} onClick={() => setOpen('restart')} />
+        <ActionButton text="Restart" workload={workload} onClick={() => setOpenDialog('restart')} />
       )}
-      {kind === 'Job' ? null : <ActionButton text="Undo" workload={workload} onClick={() => setOpen('undo')} />}
+      {kind === 'Job' ? null : <ActionButton text="Undo" workload={workload} onClick={() => setOpenDialog('undo')} />}
       {(kind === 'Deployment' || kind === 'Job') && canPause(workload) ? (
         <ActionButton
           text={pauseLabel(kind, paused)}
           workload={workload}
-          onClick={() => sendNow(pausePatch(kind, !paused))}
+          onClick={() => sendWithoutDialog(pausePatch(kind, !paused))}
         />
       ) : null}
       {openDialog === 'scale' ? (
         <ScaleDialog
           workload={workload}
           onClose={close}
-          send={(count) => send(scalePatch(count), '/scale')}
+          send={(count) => sendPatch(scalePatch(count), '/scale')}
         />
       ) : null}
       {openDialog === 'restart' ? (
@@ -79,12 +79,12 @@ export function WorkloadActions(props: {
           title={`Restart ${workload.name}?`}
           actionLabel="Restart"
           onClose={close}
-          onAction={() => send(restartPatch(clusterNowMs()))}
+          onAction={() => sendPatch(restartPatch(clusterNowMs()))}
         >
           <p>All pods are replaced by new ones, a few at a time, as in a rollout.</p>
         </Dialog>
       ) : null}
-      {openDialog === 'undo' ? <UndoDialog workload={workload} onClose={close} send={send} /> : null}
+      {openDialog === 'undo' ? <UndoDialog workload={workload} onClose={close} send={sendPatch} /> : null}
     </div>
   );
 }

@@ -147,7 +147,7 @@ function WorkloadCard(props: {
         </h2>
         <span class="muted">
           {kind}
-          {showsAllNamespaces ? ` in ${namespace}` : ''}, <Age since={createdMs} />
+          {showsAllNamespaces ? ` in ${namespace}` : ''}, <Age sinceMs={createdMs} />
         </span>
         <span class="spacer" />
         <WorkloadActions workload={workload} replicaSets={replicaSets} />

@@ -21,7 +21,7 @@ export function chooseInitialState(): {
   readonly initialState: InitialState;
   readonly handover?: Handover | undefined;
 } {
-  const handover = stored<Handover>(handoverKey);
+  const handover = readStored<Handover>(handoverKey);
   // Remove the handover record now. A duplicated tab copies sessionStorage, and must not connect to this
   // tab's workers.
   ignoreStorageErrors(() => sessionStorage.removeItem(handoverKey));
@@ -30,7 +30,7 @@ export function chooseInitialState(): {
   if (moment !== null) return { initialState: { moment, paused: true, speed: 1 } };
   const seed = query.get('seed') ?? '';
   if (/^\d{1,9}$/.test(seed)) return { initialState: { seed: Number(seed) } };
-  return { initialState: stored<InitialState>(storageKey) ?? randomInitialState(), handover };
+  return { initialState: readStored<InitialState>(storageKey) ?? randomInitialState(), handover };
 }
 
 function randomInitialState(): InitialState {
@@ -38,33 +38,33 @@ function randomInitialState(): InitialState {
 }
 
 /** Saves the state for a reload. */
-export function save(initialState: InitialState): void {
-  store(storageKey, initialState);
+export function saveState(initialState: InitialState): void {
+  writeStored(storageKey, initialState);
 }
 
 export function saveHandover(handover: Handover): void {
-  store(handoverKey, handover);
+  writeStored(handoverKey, handover);
 }
 
 /** Loads the page again, with a new cluster. */
 export function startOver(): void {
-  save(randomInitialState());
+  saveState(randomInitialState());
   isStartingOver = true;
   history.replaceState(null, '', '#');
   location.reload();
 }
 
-function store(key: string, value: object): void {
+function writeStored(key: string, value: object): void {
   if (!isStartingOver) ignoreStorageErrors(() => sessionStorage.setItem(key, JSON.stringify(value)));
 }
 
-function stored<Value>(key: string): Value | undefined {
+function readStored<Value>(key: string): Value | undefined {
   const text = ignoreStorageErrors(() => sessionStorage.getItem(key));
   return typeof text === 'string' ? JSON.parse(text) : undefined;
 }
 
 /** Returns a shareable URL that opens the current view at the given moment. */
-export function urlOf(moment: string): string {
+export function buildShareUrl(moment: string): string {
   const { path, query } = route.peek();
   const otherParameters = new URLSearchParams([...query].filter(([name]) => name !== 'moment' && name !== 'seed'));
   const queryString = [otherParameters.toString(), `moment=${moment}`].filter(Boolean).join('&');

@@ -1,12 +1,12 @@
 import { signal } from '@preact/signals';
 import { setClusterClock } from '../cluster-clock.js';
-import { spareTimes } from '../model/spare-times.js';
+import { spareWorkerTimes } from '../model/spare-times.js';
 import { route, setQuery } from '../router.js';
 import { replaceTransport } from '../transport.js';
 import { workersOutliveReloads } from './cluster-worker.js';
 import type { FromWorker, InitialState, InputMark, Phase, Site, TimeState } from './protocol.js';
-import { chooseInitialState, save, saveHandover, startOver, urlOf } from './saved-moment.js';
-import { announceRewind, type Tab, tab } from './tab.js';
+import { chooseInitialState, saveState, saveHandover, startOver, buildShareUrl } from './saved-moment.js';
+import { announceRewind, type BrowserCluster, browserCluster } from './tab.js';
 import { Transcript } from './transcript.js';
 import { WorkerTransport } from './worker-transport.js';
 import { Workers } from './workers.js';
@@ -22,17 +22,17 @@ let transcript = new Transcript();
  */
 export function startTab(buildHash: string): Promise<void> {
   const { initialState, handover } = chooseInitialState();
-  const site = loadSite(buildHash).catch((error: unknown) =>
+  const sitePromise = loadSite(buildHash).catch((error: unknown) =>
     markFailed(`The labs could not be loaded: ${String(error)}`),
   );
-  const withSite = (send: (loadedSite: Site) => void) => void site.then((loadedSite) => loadedSite && send(loadedSite));
+  const withSite = (send: (loadedSite: Site) => void) => void sitePromise.then((loadedSite) => loadedSite && send(loadedSite));
   const transport = new WorkerTransport((message) => withSite(() => workers.active.post(message)));
   const listener = (message: FromWorker) => {
     handleWorkerMessage(transport, message);
     if (message.type !== 'time' || phase.peek().type !== 'ready') return;
     // Keep spare workers paused at likely rewind targets, so that a rewind is fast.
-    const spareTimesMs = spareTimes(inputs.peek(), message.time.elapsedMs);
-    withSite((loadedSite) => workers.trail(loadedSite, message.moment, spareTimesMs));
+    const spareTimesMs = spareWorkerTimes(inputs.peek(), message.time.elapsedMs);
+    withSite((loadedSite) => workers.positionSpares(loadedSite, message.moment, spareTimesMs));
   };
   const workers: Workers = new Workers(`assets/worker-${buildHash}.js`, listener, handover);
   // Errors are ignored: the call fails only if the cluster has failed or is rewound, and `phase` reports
@@ -50,7 +50,7 @@ export function startTab(buildHash: string): Promise<void> {
   startCluster(initialState);
   reportVisibility();
   replaceTransport(transport);
-  tab.value = tabOf(transport, rewind);
+  browserCluster.value = createTab(transport, rewind);
   document.addEventListener('visibilitychange', reportVisibility);
   if (workersOutliveReloads) keepWorkersAcrossReload(workers);
   addEventListener('hashchange', () => {
@@ -106,7 +106,7 @@ function handleWorkerMessage(transport: WorkerTransport, message: FromWorker): v
       const { startMs, elapsedMs, paused, speed } = message.time;
       setClusterClock({ nowMs: startMs + elapsedMs, speed: message.rate });
       time.value = message.time;
-      save({ moment: message.moment, paused, speed });
+      saveState({ moment: message.moment, paused, speed });
       break;
     }
     case 'input':
@@ -117,7 +117,7 @@ function handleWorkerMessage(transport: WorkerTransport, message: FromWorker): v
   }
 }
 
-function tabOf(transport: WorkerTransport, rewind: Tab['rewind']): Tab {
+function createTab(transport: WorkerTransport, rewind: BrowserCluster['rewind']): BrowserCluster {
   const encodeMoment = transport.remoteMethod('moment');
   return {
     phase,
@@ -139,7 +139,7 @@ function tabOf(transport: WorkerTransport, rewind: Tab['rewind']): Tab {
     saveFile: transport.remoteMethod('saveFile'),
     openStreams: transport.remoteMethod('openStreams'),
     followShell: (listener) => transcript.subscribe(listener),
-    createShareLink: async () => urlOf(await encodeMoment()),
+    createShareLink: async () => buildShareUrl(await encodeMoment()),
     rewind,
     startOver,
   };

@@ -2,7 +2,7 @@ import { type ReadonlySignal, signal } from '@preact/signals';
 import type { InputMark, Phase, ShellEvent, TabCalls, TimeState } from './contract.js';
 
 /** The dashboard's handle on a simulated cluster that runs inside this browser tab. */
-export interface Tab extends TabCalls {
+export interface BrowserCluster extends TabCalls {
   readonly phase: ReadonlySignal<Phase>;
   /** Updated at least once a second. Calls such as pause() resolve only after this signal reflects them. */
   readonly time: ReadonlySignal<TimeState>;
@@ -20,7 +20,7 @@ export interface Tab extends TabCalls {
 }
 
 /** Set before the first render if the cluster runs in this tab. */
-export const tab = signal<Tab | undefined>(undefined);
+export const browserCluster = signal<BrowserCluster | undefined>(undefined);
 
 const rewindEvents = new EventTarget();
 

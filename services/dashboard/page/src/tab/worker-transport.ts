@@ -46,23 +46,23 @@ export class WorkerTransport implements Transport {
   fetch(url: string, { signal, ...request }: TransportRequest): Promise<Response> {
     return new Promise((resolve, reject) => {
       signal?.throwIfAborted();
-      let writer: ReadableStreamDefaultController<Uint8Array> | undefined;
+      let bodyController: ReadableStreamDefaultController<Uint8Array> | undefined;
       const fail = (error: unknown) => {
         this.#replyHandlers.delete(id);
         this.post({ type: 'close', id });
-        writer?.error(error);
+        bodyController?.error(error);
         reject(error);
       };
       const abort = () => fail(signal?.reason);
       const start = (controller: ReadableStreamDefaultController<Uint8Array>) => {
-        writer = controller;
+        bodyController = controller;
       };
       const id = this.registerHandler((reply) => {
         if (reply.type === 'head')
           return resolve(new Response(new ReadableStream({ start, cancel: fail }), { status: reply.status }));
-        if (reply.type === 'data') return writer?.enqueue(new TextEncoder().encode(reply.text));
+        if (reply.type === 'data') return bodyController?.enqueue(new TextEncoder().encode(reply.text));
         signal?.removeEventListener('abort', abort);
-        return reply.error === undefined ? writer?.close() : fail(new TypeError(reply.error));
+        return reply.error === undefined ? bodyController?.close() : fail(new TypeError(reply.error));
       });
       signal?.addEventListener('abort', abort);
       this.post({ type: 'request', id, request: { ...request, url } });

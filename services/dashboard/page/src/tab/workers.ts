@@ -42,7 +42,7 @@ export class Workers {
    * Has one spare worker pause at each of `timesMs`, and terminates unused spares. `moment` is the encoded
    * run to replay.
    */
-  trail(site: Site, moment: string, timesMs: readonly number[]): void {
+  positionSpares(site: Site, moment: string, timesMs: readonly number[]): void {
     const newSpares = timesMs.map((atMs) => {
       const spare = this.#takeSpare(atMs);
       const worker = spare?.worker ?? this.#openWorker();

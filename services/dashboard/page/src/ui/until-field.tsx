@@ -21,6 +21,6 @@ export function UntilField(props: {
 }
 
 function formatLocalDateTime(date: Date): string {
-  const shifted = new Date(date.getTime() - date.getTimezoneOffset() * 60_000);
-  return Number.isNaN(shifted.getTime()) ? '' : shifted.toISOString().slice(0, 19);
+  const shiftedDate = new Date(date.getTime() - date.getTimezoneOffset() * 60_000);
+  return Number.isNaN(shiftedDate.getTime()) ? '' : shiftedDate.toISOString().slice(0, 19);
 }

@@ -7,7 +7,7 @@ import { effectiveTheme } from '../theme.js';
 import { useSize } from '../ui/use-size.js';
 import type { Period } from './model/address.js';
 import { type Chart, type Mark, valuesAt, valueText } from './model/charts.js';
-import { timeRangeOf, createPlot, toPlotData, swatchOf } from './plot.js';
+import { timeRangeOf, createPlot, toPlotData, swatchClassOf } from './plot.js';
 
 /** The cursor's tooltip shows this many of the highest values. */
 const tooltipValuesMax = 8;
@@ -60,7 +60,7 @@ export function ChartCard(props: Props) {
           ))}
         </div>
         <div ref={element} />
-        <CursorSlider {...props} label={summaryOf(chart, response)} />
+        <CursorSlider {...props} label={describeChart(chart, response)} />
         <div class="g-over" aria-hidden="true">
           {marks.map(({ kind, fromMs, toMs, text, href }) => (
             <span key={href} class={`g-mark g-${kind}`} style={markStyle({ fromMs, toMs })}>
@@ -99,18 +99,18 @@ function usePlot(props: Props) {
       plot.current = undefined;
       newPlot.destroy();
     };
-  }, [width, effectiveTheme.value, chart.lines.map(({ series }) => series).join()]);
+  }, [width, effectiveTheme.value, chart.lines.map(({ seriesIndex }) => seriesIndex).join()]);
   useEffect(() => plot.current?.setData(toPlotData(chart, response)), [response]);
   useSignalEffect(() => {
     const series = highlightedSeries.value;
-    const index = latestProps.current.chart.lines.findIndex((line) => line.series === series);
+    const index = latestProps.current.chart.lines.findIndex((line) => line.seriesIndex === series);
     plot.current?.setSeries(index < 0 ? null : index + 1, { focus: true });
   });
   return element;
 }
 
 /** Describes a chart for screen readers. */
-function summaryOf(chart: Chart, response: UsageResponse): string {
+function describeChart(chart: Chart, response: UsageResponse): string {
   const { title, unit } = usageMetrics[chart.metric];
   const peaks = chart.lines.map(({ label, values }) => {
     const value = Math.max(...values.filter((value) => value !== null));
@@ -123,12 +123,12 @@ function summaryOf(chart: Chart, response: UsageResponse): string {
 
 /** The highest value at the cursor. */
 function HighestValue({ chart, response, cursor }: Props) {
-  const [top] = cursor.value === undefined ? [] : valuesAt(chart, pointIndexAt(response, cursor.value.timeMs));
-  if (top === undefined) return null;
+  const [highestEntry] = cursor.value === undefined ? [] : valuesAt(chart, pointIndexAt(response, cursor.value.timeMs));
+  if (highestEntry === undefined) return null;
   return (
     <span class="g-highest number" aria-hidden="true">
-      <span class={swatchOf(top.line.series)} />
-      {valueText(usageMetrics[chart.metric].unit, top.value)}
+      <span class={swatchClassOf(highestEntry.line.seriesIndex)} />
+      {valueText(usageMetrics[chart.metric].unit, highestEntry.value)}
     </span>
   );
 }
@@ -147,8 +147,8 @@ function CursorLine({ chart, response, cursor }: Props) {
           <strong>{formatLogTime(timeMs)}</strong>
           {values.length === 0 ? <p>No sample</p> : null}
           {values.slice(0, tooltipValuesMax).map(({ line, value }) => (
-            <p key={line.series}>
-              <span class={swatchOf(line.series)} />
+            <p key={line.seriesIndex}>
+              <span class={swatchClassOf(line.seriesIndex)} />
               <span class="g-name">{line.label}</span>
               <span class="number">{valueText(usageMetrics[chart.metric].unit, value)}</span>
             </p>

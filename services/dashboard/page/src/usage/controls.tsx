@@ -19,7 +19,7 @@ interface Props {
   readonly viewState: UsageViewState;
 }
 
-const titles = { nodes: 'Nodes', pods: 'Pods', components: 'Components' } as const;
+const scopeTitles = { nodes: 'Nodes', pods: 'Pods', components: 'Components' } as const;
 /**
  * The label and symbol of each button, and how far it shifts the period's start and end, as fractions of the
  * period's length.
@@ -43,11 +43,11 @@ const filterFieldsByScope = {
 const rankingMetrics = ['cpu', 'memory', 'received', 'sent', 'restarts'] as const;
 
 /** Applies the changes to the URL as a new browser history entry, so that Back undoes a zoom. */
-export function visit(changes: QueryChanges): void {
+export function navigateWithChanges(changes: QueryChanges): void {
   navigate(usageLink(route.peek().query, changes));
 }
 
-export function Scopes({ viewState }: Props) {
+export function ScopeButtons({ viewState }: Props) {
   const scopes = usageScopes.filter((scope) => scope !== 'components' || session.value?.operator === true);
   return (
     <fieldset class="segments" aria-label="Usage of">
@@ -56,9 +56,9 @@ export function Scopes({ viewState }: Props) {
           type="button"
           key={scope}
           aria-pressed={viewState.scope === scope}
-          onClick={() => visit({ of: scope })}
+          onClick={() => navigateWithChanges({ of: scope })}
         >
-          {titles[scope]}
+          {scopeTitles[scope]}
         </button>
       ))}
     </fieldset>
@@ -75,24 +75,24 @@ export function PeriodControls({ viewState }: Props) {
             type="button"
             key={preset}
             aria-pressed={isPresetPeriod && viewState.last === preset}
-            onClick={() => visit({ last: preset, sinceMs: undefined, untilMs: undefined })}
+            onClick={() => navigateWithChanges({ last: preset, sinceMs: undefined, untilMs: undefined })}
           >
             {preset.replace('m', 'min').replace(/\d+/, '$& ')}
           </button>
         ))}
       </fieldset>
       <fieldset class="segments g-moves" aria-label="Move the period">
-        {periodButtons.map(([label, sign, shifts]) => (
+        {periodButtons.map(([label, symbol, shifts]) => (
           <button
             type="button"
             key={label}
             aria-label={label}
             title={label}
             onClick={() =>
-              visit(periodChanges(shiftPeriod(periodOf(viewState, clusterNowMs()), shifts), clusterNowMs()))
+              navigateWithChanges(periodChanges(shiftPeriod(periodOf(viewState, clusterNowMs()), shifts), clusterNowMs()))
             }
           >
-            {sign}
+            {symbol}
           </button>
         ))}
       </fieldset>

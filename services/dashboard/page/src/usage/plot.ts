@@ -5,16 +5,16 @@ import type { Period } from './model/address.js';
 import { type Chart, isolatedPoints, valueText } from './model/charts.js';
 
 /** usage.css places the marks and the cursor with the same sizes. */
-const size = { height: 150, left: 72, right: 26, top: 12, bottom: 24 };
+const plotSize = { height: 150, left: 72, right: 26, top: 12, bottom: 24 };
 const colourCount = 10;
 /** Series that share a colour differ in their dashes. */
 const dashPatterns = [[], [6, 4], [2, 3]];
 
 const binarySteps = Array.from({ length: 50 }, (_, power) => 2 ** power);
-const wholeSteps = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]);
+const integerSteps = [1, 10, 100, 1e3, 1e4, 1e5].flatMap((power) => [power, 2 * power, 5 * power]);
 
 /** Returns the CSS classes of a series' colour swatch in a legend. */
-export function swatchOf(series: number): string {
+export function swatchClassOf(series: number): string {
   return `g-swatch g-colour-${series % colourCount} g-dash-${Math.floor(series / colourCount) % dashPatterns.length}`;
 }
 
@@ -41,16 +41,16 @@ export interface PlotOptions {
 export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
   const { chart, width, getResponse, onHover, onSelect } = options;
   const style = getComputedStyle(element);
-  const variable = (name: string) => style.getPropertyValue(name).trim();
+  const readCssVariable = (name: string) => style.getPropertyValue(name).trim();
   const metric = usageMetrics[chart.metric];
   const axisStyle: uPlot.Axis = {
-    stroke: variable('--ink-3'),
-    font: `11px ${variable('--font')}`,
-    grid: { stroke: variable('--line'), width: 1 },
+    stroke: readCssVariable('--ink-3'),
+    font: `11px ${readCssVariable('--font')}`,
+    grid: { stroke: readCssVariable('--line'), width: 1 },
     ticks: { show: false },
   };
-  const series = chart.lines.map(({ series: seriesIndex, label }): uPlot.Series => {
-    const stroke = variable(`--g-colour-${seriesIndex % colourCount}`);
+  const series = chart.lines.map(({ seriesIndex: seriesIndex, label }): uPlot.Series => {
+    const stroke = readCssVariable(`--g-colour-${seriesIndex % colourCount}`);
     const filter: uPlot.Series.Points.Filter = (plot, index) =>
       isolatedPoints(
         Array.from<number | null | undefined, number | null>(
@@ -62,7 +62,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
     return { label, stroke, dash, width: 1.5, points: { show: false, filter, size: 5, fill: stroke } };
   });
   const timeAt = (plot: uPlot, left: number) => plot.posToVal(left, 'x');
-  const selected = (plot: uPlot) => {
+  const handleSelect = (plot: uPlot) => {
     const { left, width } = plot.select;
     plot.setSelect({ left: 0, top: 0, width: 0, height: 0 }, false);
     if (width > 4) onSelect({ sinceMs: timeAt(plot, left), untilMs: timeAt(plot, left + width) });
@@ -70,9 +70,9 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
   const plot = new uPlot(
     {
       width,
-      height: size.height,
+      height: plotSize.height,
       ms: 1,
-      padding: [size.top, size.right, 0, 0],
+      padding: [plotSize.top, plotSize.right, 0, 0],
       legend: { show: false },
       focus: { alpha: 0.15 },
       cursor: { x: false, y: false, points: { show: false }, drag: { x: true, y: false, setScale: false } },
@@ -88,14 +88,14 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
       axes: [
         {
           ...axisStyle,
-          size: size.bottom,
+          size: plotSize.bottom,
           space: 70,
           values: (_, times, _at, _space, stepMs) => times.map((timeMs) => tickText(timeMs, stepMs)),
         },
-        { ...axisStyle, size: size.left, space: 26, ...valueAxis(metric) },
+        { ...axisStyle, size: plotSize.left, space: 26, ...valueAxis(metric) },
       ],
       series: [{}, ...series],
-      hooks: { setSelect: [selected] },
+      hooks: { setSelect: [handleSelect] },
     },
     toPlotData(chart, getResponse()),
     element,
@@ -108,7 +108,7 @@ export function createPlot(element: HTMLElement, options: PlotOptions): uPlot {
 
 function valueAxis({ unit }: Metric): uPlot.Axis {
   const values: uPlot.Axis.Values = (_, ticks) => ticks.map((tick) => valueText(unit, tick));
-  if (unit === 'count') return { values, incrs: wholeSteps };
+  if (unit === 'count') return { values, incrs: integerSteps };
   return unit.startsWith('bytes') ? { values, incrs: binarySteps } : { values };
 }
 

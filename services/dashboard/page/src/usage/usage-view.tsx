@@ -6,10 +6,10 @@ import { formatLogTime } from '../logs/times.js';
 import { route } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { ChartCard, type Cursor } from './chart-card.js';
-import { Filters, PeriodControls, Scopes, visit } from './controls.js';
+import { Filters, PeriodControls, ScopeButtons, navigateWithChanges } from './controls.js';
 import { drillDown, usageLink, parseUsageViewState, periodChanges } from './model/address.js';
 import { buildCharts, labelsOf } from './model/charts.js';
-import { timeRangeOf, swatchOf } from './plot.js';
+import { timeRangeOf, swatchClassOf } from './plot.js';
 import { type Usage, useUsage } from './use-usage.js';
 
 /** Charts the resource usage of nodes, pods or components over time. */
@@ -21,7 +21,7 @@ export default function UsageView() {
     <>
       <header class="view-head">
         <h1>Usage</h1>
-        <Scopes viewState={viewState} />
+        <ScopeButtons viewState={viewState} />
         <span class="spacer" />
         <PeriodControls viewState={viewState} />
       </header>
@@ -63,7 +63,7 @@ function Charts({ usage }: { readonly usage: Usage }) {
             marks={marks}
             cursor={cursor}
             highlightedSeries={highlightedSeries}
-            onSelect={(selected) => visit(periodChanges(selected, clusterNowMs()))}
+            onSelect={(selectedPeriod) => navigateWithChanges(periodChanges(selectedPeriod, clusterNowMs()))}
           />
         ))}
       </div>
@@ -93,7 +93,7 @@ function Legend(props: { readonly usage: Usage; readonly highlightedSeries: Sign
             onBlur={highlight(undefined)}
             onClick={highlight(undefined)}
           >
-            <span class={swatchOf(seriesIndex)} />
+            <span class={swatchClassOf(seriesIndex)} />
             {labels[seriesIndex]}
           </a>
         </li>

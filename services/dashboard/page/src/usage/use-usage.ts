@@ -56,26 +56,26 @@ export function useUsage(viewState: UsageViewState): {
   const usage = useSignal<Usage | undefined>(undefined);
   const error = useSignal<ApiError | TypeError | undefined>(undefined);
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     const refresh = async () => {
       try {
-        usage.value = await loadUsage(viewState, unmounted.signal);
+        usage.value = await loadUsage(viewState, abortController.signal);
         error.value = undefined;
       } catch (failure) {
-        if (unmounted.signal.aborted) return;
+        if (abortController.signal.aborted) return;
         error.value = asRequestError(failure);
         if (JSON.stringify(usage.peek()?.viewState) !== JSON.stringify(viewState)) usage.value = undefined;
       }
     };
     // Polls even if the period has ended, because samples may reach history-0 late.
     const { sinceMs } = periodOf(viewState, clusterNowMs());
-    const stop = poll(
+    const stopPolling = poll(
       refresh,
       clusterNowMs() - sinceMs < 2 * periodLengths['1h'] ? sampleStepMs : slowRefreshMs,
     );
     return () => {
-      unmounted.abort();
-      stop();
+      abortController.abort();
+      stopPolling();
     };
   }, [JSON.stringify(viewState)]);
   return { usage: usage.value, error: error.value };

@@ -8,12 +8,12 @@ import { YamlLine } from '../objects/text-views.js';
 export function CodeField(props: {
   readonly text: string;
   readonly onText: (text: string) => void;
-  readonly save: () => void;
+  readonly onSave: () => void;
 }) {
   const handleKey = (event: KeyboardEvent, field: HTMLTextAreaElement) => {
     const { key, ctrlKey, metaKey, shiftKey, isComposing } = event;
     if (shiftKey || isComposing) return;
-    if ((ctrlKey || metaKey) && key === 's') props.save();
+    if ((ctrlKey || metaKey) && key === 's') props.onSave();
     else if (key === 'Escape') document.getElementById('main')?.focus();
     else if (key === 'Tab' && field.selectionStart === field.selectionEnd) insertAtCursor('  ');
     else if (key === 'Enter') insertAtCursor(`\n${nextLineIndent(field.value.slice(0, field.selectionStart))}`);

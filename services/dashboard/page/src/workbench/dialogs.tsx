@@ -5,7 +5,7 @@ import { signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { stopwatchText } from '../model/format.js';
 import { copyText } from '../ui/clipboard.js';
-import { Simulated } from './simulated.js';
+import { SimulationNotice } from './simulated.js';
 import { showErrorOnFailure, getCluster } from './state.js';
 
 const dialogs = {
@@ -74,14 +74,14 @@ function Rewind() {
 
 function ShareLink() {
   const [url, setUrl] = useState('');
-  const [statusMessage, setResult] = useState('');
+  const [statusMessage, setStatusMessage] = useState('');
   useEffect(() => {
     const copyLink = async () => {
       const link = await getCluster().createShareLink();
       setUrl(link);
-      setResult((await copyText(link)) ? 'The link is copied.' : 'Copy the link from this field.');
+      setStatusMessage((await copyText(link)) ? 'The link is copied.' : 'Copy the link from this field.');
     };
-    copyLink().catch((error: unknown) => setResult(messageOf(error)));
+    copyLink().catch((error: unknown) => setStatusMessage(messageOf(error)));
   }, []);
   return (
     <>
@@ -133,7 +133,7 @@ const shortcuts = [
 function About() {
   return (
     <>
-      <Simulated />
+      <SimulationNotice />
       <p>Nothing leaves your browser. Your own images, Helm and backups need kubelab on your machine.</p>
       <h3>Keys</h3>
       <ul class="tab-keys">

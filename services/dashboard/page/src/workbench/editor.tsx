@@ -67,7 +67,7 @@ function CommandEditor(props: {
           Save and close
         </button>
       </div>
-      <CodeField text={text} onText={updateText} save={() => finishEdit(text)} />
+      <CodeField text={text} onText={updateText} onSave={() => finishEdit(text)} />
     </>
   );
 }
@@ -137,7 +137,7 @@ function FileEditor() {
       <CodeField
         text={text}
         onText={(newText) => (draft.value = [name, newText, savedText])}
-        save={() => showErrorOnFailure(save())}
+        onSave={() => showErrorOnFailure(save())}
       />
     </>
   );

@@ -12,7 +12,7 @@ const completions = signal<readonly string[]>([]);
  * The position in the command history (0 is the current line), and the text that the user had typed before
  * pressing the up arrow.
  */
-let historyCursor = { stepsBack: 0, typed: '' };
+let historyCursor = { stepsBack: 0, typedText: '' };
 
 export function focusPrompt(): void {
   document.getElementById(fieldId)?.focus();
@@ -21,7 +21,7 @@ export function focusPrompt(): void {
 function setLine(text: string): void {
   line.value = text;
   completions.value = [];
-  historyCursor = { stepsBack: 0, typed: text };
+  historyCursor = { stepsBack: 0, typedText: text };
 }
 
 function submit(): void {
@@ -31,7 +31,7 @@ function submit(): void {
 }
 
 function moveInHistory(direction: 1 | -1): void {
-  const lines = [historyCursor.typed, ...commandHistory.value.toReversed()];
+  const lines = [historyCursor.typedText, ...commandHistory.value.toReversed()];
   const historyLine = lines[historyCursor.stepsBack + direction];
   if (historyLine === undefined) return;
   historyCursor.stepsBack += direction;

@@ -2,7 +2,7 @@
 
 import { computed, signal } from '@preact/signals';
 import { storedList } from '../ui/stored.js';
-import { type CommandRun, isAtPrompt, runsUntilInterrupted, withShellEvent } from './model/transcript.js';
+import { type CommandRun, isAtPrompt, runsUntilInterrupted, applyShellEvent } from './model/transcript.js';
 import { showErrorOnFailure, getCluster, showPane, workbenchError } from './state.js';
 
 const historyMax = 200;
@@ -18,7 +18,7 @@ let isStarting = false;
 
 export function followShell(): () => void {
   return getCluster().followShell((event) => {
-    transcript.value = withShellEvent(transcript.value, event);
+    transcript.value = applyShellEvent(transcript.value, event);
     if (event.type === 'exit') showErrorOnFailure(startNext());
   });
 }

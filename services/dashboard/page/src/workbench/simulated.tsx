@@ -1,5 +1,5 @@
 /** Explains which parts of the in-browser cluster run real code and which are simulated. */
-export function Simulated() {
+export function SimulationNotice() {
   return (
     <>
       <p class="callout callout-good">

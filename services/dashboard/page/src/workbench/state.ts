@@ -2,13 +2,13 @@
 
 import { messageOf } from '@kubelab/world/helpers';
 import { computed, signal } from '@preact/signals';
-import { type Tab, tab } from '../tab/tab.js';
+import { type BrowserCluster, browserCluster } from '../tab/tab.js';
 import { storedList } from '../ui/stored.js';
 
 /** Returns the in-browser cluster. The workbench is loaded only when that cluster exists. */
-export function getCluster(): Tab {
-  if (tab.value === undefined) throw new Error('the workbench needs a cluster in this tab');
-  return tab.value;
+export function getCluster(): BrowserCluster {
+  if (browserCluster.value === undefined) throw new Error('the workbench needs a cluster in this tab');
+  return browserCluster.value;
 }
 
 export const isPaused = computed(() => getCluster().time.value.paused);

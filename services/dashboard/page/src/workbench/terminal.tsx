@@ -17,18 +17,18 @@ const burstMs = 700;
  * natively.
  */
 export function Terminal() {
-  const screen = useRef<HTMLDivElement>(null);
+  const transcriptRef = useRef<HTMLDivElement>(null);
   const isAtEnd = useRef(true);
   useLayoutEffect(() => {
     isAtEnd.current = true;
   }, [transcript.value.at(-1)?.id, queuedCommands.value]);
   useLayoutEffect(() => {
-    if (isAtEnd.current) screen.current?.scrollTo({ top: screen.current.scrollHeight });
+    if (isAtEnd.current) transcriptRef.current?.scrollTo({ top: transcriptRef.current.scrollHeight });
   });
   const lastRun = transcript.value.at(-1);
   const outputStartedAtMs = useMemo(() => performance.now(), [lastRun?.id, lastRun?.output.length === 0]);
   useLayoutEffect(() => {
-    const container = screen.current;
+    const container = transcriptRef.current;
     if (container === null || lastRun?.exitCode === undefined || performance.now() - outputStartedAtMs > burstMs) return;
     const lastRunElement = container.querySelector('.transcript-run:last-of-type') ?? container;
     const top = lastRunElement.getBoundingClientRect().top - container.getBoundingClientRect().top;
@@ -42,7 +42,7 @@ export function Terminal() {
         class="transcript"
         role="log"
         aria-label="Output"
-        ref={screen}
+        ref={transcriptRef}
         onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
           isAtEnd.current = scrollHeight - scrollTop - clientHeight < autoScrollPixels;
         }}

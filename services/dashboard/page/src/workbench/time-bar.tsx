@@ -26,11 +26,11 @@ export function TimeBar() {
     // Show milliseconds only while paused or in slow motion.
     return isPaused.value || getCluster().time.value.speed < 1 ? text : text.slice(0, -4);
   });
-  const toggle = () => showErrorOnFailure(isPaused.value ? getCluster().resume() : getCluster().pause());
+  const togglePause = () => showErrorOnFailure(isPaused.value ? getCluster().resume() : getCluster().pause());
   const setSpeed = (newSpeed = speed) => showErrorOnFailure(getCluster().setSpeed(newSpeed));
   const dialogOpener = (name: typeof activeDialog.value) => () => (activeDialog.value = name);
   useKeys({
-    p: toggle,
+    p: togglePause,
     n: stepToNextMessage,
     d: dropNext,
     '-': () => setSpeed(speeds.findLast((other) => other < speed)),
@@ -41,15 +41,15 @@ export function TimeBar() {
   });
   return (
     <section class={`time-bar ${isPaused.value ? 'time-bar-paused' : ''}`} aria-label="The cluster's time">
-      <Tool icon={icons.rewind} label="Rewind" shortcut="R" onClick={dialogOpener('rewind')} />
-      <Tool
+      <ToolbarButton icon={icons.rewind} label="Rewind" shortcut="R" onClick={dialogOpener('rewind')} />
+      <ToolbarButton
         icon={isPaused.value ? icons.resume : icons.pause}
         label={isPaused.value ? 'Resume' : 'Pause'}
         class={`time-toggle ${isPaused.value ? 'button-primary' : ''}`}
         shortcut="P"
-        onClick={toggle}
+        onClick={togglePause}
       />
-      <Tool icon={icons.step} label="Next message" shortcut="N" onClick={stepToNextMessage} />
+      <ToolbarButton icon={icons.step} label="Next message" shortcut="N" onClick={stepToNextMessage} />
       <span class="time-label muted" aria-hidden="true">
         Speed
       </span>
@@ -76,20 +76,20 @@ export function TimeBar() {
           {isPaused.value ? 'paused' : ''}
         </span>
       </span>
-      <Tool
+      <ToolbarButton
         icon={icons.about}
         label="What is simulated?"
         class="button-quiet"
         shortcut="?"
         onClick={dialogOpener('about')}
       />
-      <Tool icon={icons.startOver} label="Start over" class="button-quiet" onClick={dialogOpener('startOver')} />
-      <Tool icon={icons.link} label="Copy a link" shortcut="L" onClick={dialogOpener('link')} />
+      <ToolbarButton icon={icons.startOver} label="Start over" class="button-quiet" onClick={dialogOpener('startOver')} />
+      <ToolbarButton icon={icons.link} label="Copy a link" shortcut="L" onClick={dialogOpener('link')} />
     </section>
   );
 }
 
-function Tool(props: {
+function ToolbarButton(props: {
   readonly icon: string;
   readonly label: string;
   readonly shortcut?: string;

@@ -46,12 +46,12 @@ async function resumeAfterReload(): Promise<void> {
 }
 
 function Banners() {
-  const [dismissedNotice, setDismissed] = useState('');
+  const [dismissedNotice, setDismissedNotice] = useState('');
   const phase = getCluster().phase.value;
   const notice = phase.type === 'ready' ? (phase.notice ?? '') : '';
   return (
     <>
-      <Banner text={notice === dismissedNotice ? '' : notice} dismiss={() => setDismissed(notice)} />
+      <Banner text={notice === dismissedNotice ? '' : notice} dismiss={() => setDismissedNotice(notice)} />
       <Banner text={workbenchError.value} dismiss={() => (workbenchError.value = '')} />
     </>
   );

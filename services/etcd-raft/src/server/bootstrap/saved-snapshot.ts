@@ -49,7 +49,7 @@ export async function restoreSnapshot(
   const bootstrap = bootstrapOf(record);
   if (bootstrap === undefined) throw new Error('a cluster has at least one member');
   const { bumpRevision = 0, revisionMin = 0 } = options;
-  const raiseRevision = (saved: number) => Math.max(saved + bumpRevision, revisionMin);
+  const raiseRevision = (savedRevision: number) => Math.max(savedRevision + bumpRevision, revisionMin);
   const file = await world.disk.open(snapshotPath);
   const { state, usersNeedingPassword } = await loadState(file, {
     skipHashCheck: options.skipHashCheck ?? false,

@@ -17,7 +17,7 @@ const queryIntervalMs = 1_000;
  * A follower needs this if it has not yet received the log entry that added its leader: without the leader's
  * address, the follower could not reply and would never catch up (etcd: addRemoteFromRequest).
  */
-export class UnknownMembers {
+export class UnknownMemberResolver {
   readonly #context: WireContext;
   readonly #tls: TlsMaterial;
   readonly #onResolved: (members: readonly InitialMember[]) => void;

@@ -106,7 +106,7 @@ interface PeerConnection {
   readonly address: Address;
   readonly client: WireClient;
   /** Number of requests that wait for a response. */
-  underWay: number;
+  inFlight: number;
 }
 
 /** Connections to other members, for requests to the leader. They are opened on first use. */
@@ -133,7 +133,7 @@ export class PeerClients {
   }
 
   /** Connects to a member in advance. */
-  warm(to: MemberId): void {
+  preconnect(to: MemberId): void {
     this.#dial(to);
   }
 
@@ -169,14 +169,14 @@ export class PeerClients {
     const connection = this.#dial(to);
     // Do not wait for a connection: another member may lead by the time it is ready.
     if (connection?.client.connected !== true) throw storeError('noLeader');
-    connection.underWay += 1;
+    connection.inFlight += 1;
     try {
       return await connection.client.request(name, message, { deadlineMs });
     } catch (error) {
       if (error instanceof WireError) throw fromWireError(error);
       throw error;
     } finally {
-      connection.underWay -= 1;
+      connection.inFlight -= 1;
       this.#maybeClose(to, connection);
     }
   }
@@ -186,7 +186,7 @@ export class PeerClients {
    * lose the response to the request that removed this peer.
    */
   #maybeClose(id: MemberId, connection: PeerConnection): void {
-    if (this.#connections.get(id) !== connection && connection.underWay === 0) void connection.client.close();
+    if (this.#connections.get(id) !== connection && connection.inFlight === 0) void connection.client.close();
   }
 
   #dial(to: MemberId): PeerConnection | undefined {
@@ -201,7 +201,7 @@ export class PeerClients {
       reveal: (methodName, { payload }) =>
         methodName === peerMethods.enqueue ? { body: revealCommand(payload) } : undefined,
     });
-    const connection = { address, client, underWay: 0 };
+    const connection = { address, client, inFlight: 0 };
     this.#connections.set(to, connection);
     return connection;
   }
@@ -243,11 +243,11 @@ export async function fetchCluster(
 
 /* ------------------------------------------------------------ formats */
 
-const unknownHeader = { clusterId: '', memberId: '', raftTerm: 0 };
+const placeholderHeader = { clusterId: '', memberId: '', raftTerm: 0 };
 
 function encodeAppliedEntry({ index, revision, txn }: AppliedEntry): Message {
   if (txn === undefined) return { head: [index, revision], payload: noBytes };
-  const payload = encodeTxnResponse({ header: { ...unknownHeader, revision }, ...txn });
+  const payload = encodeTxnResponse({ header: { ...placeholderHeader, revision }, ...txn });
   return { head: [index, revision], payload };
 }
 

@@ -81,10 +81,10 @@ export function createRaftTransport(
     readonly id: MemberId;
     readonly tls: TlsMaterial;
     /** Called for a message to a member whose address is unknown. */
-    readonly unknown?: ((member: MemberId) => void) | undefined;
+    readonly onUnknownMember?: ((member: MemberId) => void) | undefined;
   },
 ): RaftTransport {
-  const { id, tls, unknown } = options;
+  const { id, tls, onUnknownMember } = options;
   const refusalListeners = new Set<(member: MemberId) => void>();
   const connections = new Map<MemberId, Peer & { readonly client: WireClient }>();
   const disconnect = (peer: MemberId) => {
@@ -95,10 +95,10 @@ export function createRaftTransport(
   return {
     setPeers: (peers) => {
       for (const [peer, connection] of connections) {
-        const updated = peers.get(peer);
-        const same =
-          updated?.address.host === connection.address.host && updated.address.port === connection.address.port;
-        if (!same) void disconnect(peer);
+        const updatedPeer = peers.get(peer);
+        const isSameAddress =
+          updatedPeer?.address.host === connection.address.host && updatedPeer.address.port === connection.address.port;
+        if (!isSameAddress) void disconnect(peer);
       }
       for (const [peer, { name, address }] of peers) {
         if (peer === id || connections.has(peer)) continue;
@@ -125,7 +125,7 @@ export function createRaftTransport(
     },
     send: (message) => {
       const connection = connections.get(message.to);
-      if (connection === undefined) unknown?.(message.to);
+      if (connection === undefined) onUnknownMember?.(message.to);
       else connection.client.sendDatagram(messageMethod, toWire(encodeMessage(message)));
     },
     onRefused: (listener) => void refusalListeners.add(listener),
@@ -138,7 +138,7 @@ export function createRaftTransport(
         { head, payload: noBytes },
         { deadlineMs: snapshotDeadlineMs },
       );
-      await sendPieces(stream, readChunks);
+      await sendChunks(stream, readChunks);
     },
     close: async () => {
       await Promise.all([...connections.keys()].map(disconnect));
@@ -150,7 +150,7 @@ export function createRaftTransport(
  * Streams a snapshot, starting at the offset that the receiver reports first. The receiver closes its side
  * when the snapshot is installed; otherwise the stream fails.
  */
-async function sendPieces(
+async function sendChunks(
   stream: WireStream,
   readChunks: (offset: number) => AsyncIterable<Uint8Array>,
 ): Promise<void> {
@@ -159,7 +159,7 @@ async function sendPieces(
     if (hasStarted) continue;
     hasStarted = true;
     for await (const payload of readChunks(readUnsignedInt(head, 'offset'))) {
-      await stream.writable();
+      await stream.waitUntilWritable();
       if (!stream.send({ head: null, payload })) break;
     }
     stream.end();

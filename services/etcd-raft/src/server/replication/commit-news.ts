@@ -21,7 +21,7 @@ export class CommitNotifier {
   readonly #world: Pick<World, 'clock' | 'timers'>;
   readonly #transport: Pick<RaftTransport, 'send'>;
   readonly #heldMessages = new Map<MemberId, RaftMessage>();
-  #timer: Timer | undefined;
+  #flushTimer: Timer | undefined;
   #lastScheduledAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(world: Pick<World, 'clock' | 'timers'>, transport: Pick<RaftTransport, 'send'>) {
@@ -32,7 +32,7 @@ export class CommitNotifier {
   send(message: RaftMessage): void {
     if (message.type === 'commit') {
       this.#heldMessages.set(message.to, message);
-      this.#timer ??= this.#scheduleFlush();
+      this.#flushTimer ??= this.#scheduleFlush();
       return;
     }
     if (this.#heldMessages.size > 0) this.#dropOrSendHeld(message);
@@ -40,7 +40,7 @@ export class CommitNotifier {
   }
 
   stop(): void {
-    this.#timer?.cancel();
+    this.#flushTimer?.cancel();
     this.#heldMessages.clear();
   }
 
@@ -56,8 +56,8 @@ export class CommitNotifier {
     this.#heldMessages.delete(message.to);
     if (!carriesCommit) this.#transport.send(heldMessage);
     if (this.#heldMessages.size > 0) return;
-    this.#timer?.cancel();
-    this.#timer = undefined;
+    this.#flushTimer?.cancel();
+    this.#flushTimer = undefined;
   }
 
   #scheduleFlush(): Timer {
@@ -70,7 +70,7 @@ export class CommitNotifier {
   }
 
   #flush(): void {
-    this.#timer = undefined;
+    this.#flushTimer = undefined;
     const heldMessages = [...this.#heldMessages.values()];
     this.#heldMessages.clear();
     for (const message of heldMessages) this.#transport.send(message);

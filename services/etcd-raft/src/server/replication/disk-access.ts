@@ -20,7 +20,7 @@ export interface DiskAccessDependencies {
 export class DiskAccess {
   readonly #dependencies: DiskAccessDependencies;
   /** Undefined while the lock is free. */
-  #sinceMs: number | undefined;
+  #acquiredAtMs: number | undefined;
   #isStalled = false;
   #waiters: (() => void)[] = [];
 
@@ -29,18 +29,18 @@ export class DiskAccess {
   }
 
   get isFree(): boolean {
-    return this.#sinceMs === undefined;
+    return this.#acquiredAtMs === undefined;
   }
 
   /** Acquires the lock, which must be free. Returns the current monotonic time. */
   take(): number {
     const nowMs = this.#dependencies.world.clock.monotonicMs();
-    this.#sinceMs = nowMs;
+    this.#acquiredAtMs = nowMs;
     return nowMs;
   }
 
   release(): void {
-    this.#sinceMs = undefined;
+    this.#acquiredAtMs = undefined;
     if (this.#isStalled) {
       this.#isStalled = false;
       this.#dependencies.raft.setDiskStalled(false);
@@ -52,7 +52,7 @@ export class DiskAccess {
   }
 
   /** Waits for the lock, and holds it while `work` runs. */
-  async use<T>(work: () => Promise<T>): Promise<T> {
+  async runExclusive<T>(work: () => Promise<T>): Promise<T> {
     while (!this.isFree) await new Promise<void>((resolve) => this.#waiters.push(resolve));
     this.take();
     try {
@@ -68,16 +68,16 @@ export class DiskAccess {
 
   /** The time at which the current write counts as stalled. The Raft loop must check for a stall then. */
   get stallDeadlineMs(): number {
-    if (this.#isStalled || this.#sinceMs === undefined) return Number.POSITIVE_INFINITY;
-    return this.#sinceMs + this.#dependencies.stalledAfterMs();
+    if (this.#isStalled || this.#acquiredAtMs === undefined) return Number.POSITIVE_INFINITY;
+    return this.#acquiredAtMs + this.#dependencies.stalledAfterMs();
   }
 
   checkStall(): void {
     const nowMs = this.#dependencies.world.clock.monotonicMs();
-    if (this.#sinceMs === undefined || nowMs < this.stallDeadlineMs) return;
+    if (this.#acquiredAtMs === undefined || nowMs < this.stallDeadlineMs) return;
     this.#isStalled = true;
     this.#dependencies.log.warn(
-      { stalledMs: nowMs - this.#sinceMs },
+      { stalledMs: nowMs - this.#acquiredAtMs },
       'the disk does not respond; this member does not lead until it does',
     );
     this.#dependencies.raft.setDiskStalled(true);

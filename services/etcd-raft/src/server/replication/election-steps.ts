@@ -113,7 +113,7 @@ export class ElectionSteps {
   #recordStepDown(hasNewerTerm: boolean): void {
     const { tracer, instance } = this.#dependencies.telemetry;
     const { raft, nameOf, disk } = this.#dependencies;
-    const suspects = hasNewerTerm || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
+    const suspectMembers = hasNewerTerm || disk.isStalled ? [instance] : membersOf(raft.configuration).map(nameOf);
     // A candidate that was paused during its campaign can depose a healthy leader much later.
     const campaignCauses = (hasNewerTerm ? membersOf(raft.configuration) : []).map(
       (id): StepCause => ({
@@ -130,7 +130,7 @@ export class ElectionSteps {
       text: hasNewerTerm
         ? `learns of term ${this.#term}, and is no longer the leader`
         : `gives up leadership: ${disk.isStalled ? 'its disk does not respond' : 'a majority of members does not respond'}`,
-      causes: [...suspects.map((name): StepCause => ({ ...failureCauseOf(name), inferred: true })), ...campaignCauses],
+      causes: [...suspectMembers.map((name): StepCause => ({ ...failureCauseOf(name), inferred: true })), ...campaignCauses],
       endsHere: hasNewerTerm ? true : undefined,
       wait: hasNewerTerm ? undefined : this.#electionTimeoutWait(),
     });

@@ -23,7 +23,7 @@ export class PendingReads {
   /** Requested barriers, by context. `#confirmedBarriers` has those whose index is known but not yet applied here. */
   readonly #requestedBarriers = new Map<number, { readonly reads: Read[]; readonly requestedAtMs: number }>();
   #confirmedBarriers: { readonly index: number; readonly reads: Read[] }[] = [];
-  #size = 0;
+  #readCount = 0;
 
   constructor(world: World, raft: Raft) {
     this.#world = world;
@@ -34,9 +34,9 @@ export class PendingReads {
   }
 
   add(): Promise<void> {
-    if (this.#size >= readsMax)
+    if (this.#readCount >= readsMax)
       return Promise.reject(new RaftUnavailableError('tooManyProposals', 'too many reads wait'));
-    this.#size += 1;
+    this.#readCount += 1;
     return new Promise((resolve, reject) => void this.#queuedReads.push({ resolve, reject }));
   }
 
@@ -89,7 +89,7 @@ export class PendingReads {
         remainingBarriers.push(barrier);
         continue;
       }
-      this.#size -= barrier.reads.length;
+      this.#readCount -= barrier.reads.length;
       for (const read of barrier.reads) read.resolve();
     }
     this.#confirmedBarriers = remainingBarriers;
@@ -104,7 +104,7 @@ export class PendingReads {
   }
 
   #reject(reads: readonly Read[], reason: RaftUnavailableError): void {
-    this.#size -= reads.length;
+    this.#readCount -= reads.length;
     for (const read of reads) read.reject(reason);
   }
 }

@@ -34,11 +34,11 @@ export class PendingTransfer {
 
   /** Call this whenever the leader may have changed. */
   resolveIfComplete(): void {
-    if (this.#transfer !== undefined && this.#transfer.to === this.#raft.leader) this.#take()?.resolve();
+    if (this.#transfer !== undefined && this.#transfer.to === this.#raft.leader) this.#takeTransfer()?.resolve();
   }
 
   fail(reason: RaftUnavailableError): void {
-    this.#take()?.reject(reason);
+    this.#takeTransfer()?.reject(reason);
   }
 
   badTransfereeError(to: MemberId): RaftUnavailableError {
@@ -53,7 +53,7 @@ export class PendingTransfer {
     this.fail(new RaftUnavailableError('transferTimeout', message, { leader: this.#raft.leader }));
   }
 
-  #take(): Transfer | undefined {
+  #takeTransfer(): Transfer | undefined {
     const transfer = this.#transfer;
     this.#transfer = undefined;
     transfer?.timeoutTimer.cancel();

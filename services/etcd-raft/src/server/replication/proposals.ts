@@ -25,7 +25,7 @@ interface Proposal extends Waiter {
  */
 export class Proposals {
   readonly #raft: Raft;
-  readonly #timer: CommitTimer;
+  readonly #commitTimer: CommitTimer;
   #queuedProposals: Proposal[] = [];
   #queuedBytes = 0;
   /** Appended but not applied, by index. `term` shows whether the applied entry is the proposed one. */
@@ -37,7 +37,7 @@ export class Proposals {
 
   constructor(raft: Raft, timer: CommitTimer) {
     this.#raft = raft;
-    this.#timer = timer;
+    this.#commitTimer = timer;
   }
 
   /** The reason why this member cannot propose; undefined if it can. */
@@ -90,7 +90,7 @@ export class Proposals {
         );
       default:
         return new Promise((resolve, reject) => {
-          const appendedAtMs = this.#timer.nowMs();
+          const appendedAtMs = this.#commitTimer.nowMs();
           this.#appendedProposals.set(outcome.first, { resolve, reject, term: outcome.term, appendedAtMs });
         });
     }
@@ -108,7 +108,7 @@ export class Proposals {
       for (const proposal of proposals) proposal.reject(error);
       return;
     }
-    const appendedAtMs = this.#timer.nowMs();
+    const appendedAtMs = this.#commitTimer.nowMs();
     proposals.forEach(({ resolve, reject }, offset) => {
       this.#appendedProposals.set(outcome.first + offset, { resolve, reject, term: outcome.term, appendedAtMs });
     });
@@ -118,7 +118,7 @@ export class Proposals {
   onApplied(entry: Entry, result: unknown): void {
     const waiter = this.#appendedProposals.get(entry.index);
     if (waiter !== undefined) this.#appendedProposals.delete(entry.index);
-    if (waiter?.term === entry.term) this.#timer.recordApplied(waiter.appendedAtMs);
+    if (waiter?.term === entry.term) this.#commitTimer.recordApplied(waiter.appendedAtMs);
     if (entry.type === 'configuration') this.#onConfigurationApplied(entry, waiter, result);
     else if (waiter?.term === entry.term) waiter.resolve(result);
     else waiter?.reject(this.#replacedError());

@@ -35,14 +35,14 @@ export class RaftClock {
   #wakeAtMs = Number.POSITIVE_INFINITY;
   #overdueMs = 0;
   /** The core has received all ticks up to this time. */
-  #tickedToMs: number;
+  #tickedUntilMs: number;
   /** Delay of recent wake-ups: the largest one, halved with each later wake-up. */
   #lateMs = 0;
   /** The end of an extended election timeout, in adjusted time. */
   #extendedUntilMs = 0;
   /** The additional wait since the leader stopped responding. */
   #extraWaitMs = 0;
-  #stopped = false;
+  #isStopped = false;
 
   /** `onWake` is called after each sleep, when the core has received its ticks. */
   constructor(
@@ -55,7 +55,7 @@ export class RaftClock {
     this.#raft = raft;
     this.#options = options;
     this.#onWake = onWake;
-    this.#tickedToMs = world.clock.monotonicMs();
+    this.#tickedUntilMs = world.clock.monotonicMs();
   }
 
   setOptions(options: RaftClockOptions): void {
@@ -75,8 +75,8 @@ export class RaftClock {
    * Sleeps until the core's next tick with an effect, or until `untilMs`
    * (monotonic clock) if that is earlier.
    */
-  sleep(untilMs: number): void {
-    if (this.#stopped) return;
+  scheduleWake(untilMs: number): void {
+    if (this.#isStopped) return;
     const wakeAtMs = Math.min(this.#dueAtMs(), untilMs - this.#overdueMs);
     // Keep an earlier timer. Waking up too early is cheaper than setting a new timer for each message.
     if (this.#timer !== undefined && this.#wakeAtMs <= wakeAtMs) return;
@@ -96,26 +96,26 @@ export class RaftClock {
    */
   electionTimer(): RaftElectionTimer {
     const dueAtMs = this.#dueAtMs();
-    const startedMs = this.#tickedToMs - this.#raft.electionElapsed * this.#options.tickMs;
+    const startedAtMs = this.#tickedUntilMs - this.#raft.electionElapsed * this.#options.tickMs;
     return {
-      timeoutMs: Math.round(dueAtMs - startedMs),
+      timeoutMs: Math.round(dueAtMs - startedAtMs),
       leftMs: Math.max(0, Math.round(dueAtMs - this.#adjustedNowMs())),
     };
   }
 
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#timer?.cancel();
   }
 
   /** Returns the time of the core's next tick with an effect, in adjusted time. */
   #dueAtMs(): number {
-    const dueAtMs = this.#tickedToMs + this.#raft.ticksUntilDue * this.#options.tickMs;
+    const dueAtMs = this.#tickedUntilMs + this.#raft.ticksUntilDue * this.#options.tickMs;
     return Math.max(dueAtMs, this.#isFollowing() ? this.#extendedUntilMs : 0);
   }
 
   #wake(): void {
-    if (this.#stopped) return;
+    if (this.#isStopped) return;
     const lateMs = this.#world.clock.monotonicMs() - this.#overdueMs - this.#wakeAtMs;
     this.#lateMs = Math.max(lateMs, this.#lateMs / 2);
     const nowMs = this.#adjustedNowMs();
@@ -153,11 +153,11 @@ export class RaftClock {
     const ticks = Math.min(ticksMax, this.#elapsedTicks(nowMs));
     for (let tick = 0; tick < ticks; tick += 1) this.#raft.tick();
     const { tickMs } = this.#options;
-    this.#tickedToMs = Math.max(this.#tickedToMs + ticks * tickMs, nowMs - tickMs);
+    this.#tickedUntilMs = Math.max(this.#tickedUntilMs + ticks * tickMs, nowMs - tickMs);
   }
 
   #elapsedTicks(nowMs: number): number {
-    return Math.floor((nowMs - this.#tickedToMs) / this.#options.tickMs + epsilonTicks);
+    return Math.floor((nowMs - this.#tickedUntilMs) / this.#options.tickMs + epsilonTicks);
   }
 
   /** Returns the adjusted time. */

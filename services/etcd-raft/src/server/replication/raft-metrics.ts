@@ -66,12 +66,12 @@ export function createCommitTimer(clock: Pick<Clock, 'monotonicMs'>, metrics: Me
 }
 
 /** Records the duration of each append to the log with its fsync, in milliseconds. */
-export function createFsyncRecorder(metrics: Metrics): (tookMs: number) => void {
+export function createFsyncRecorder(metrics: Metrics): (durationMs: number) => void {
   const histogram = metrics.histogram(
     'etcd_disk_wal_fsync_duration_seconds',
     'Time to write and sync entries to the log.',
     [],
     fsyncBuckets,
   );
-  return (tookMs) => histogram.observe({}, tookMs / 1_000);
+  return (durationMs) => histogram.observe({}, durationMs / 1_000);
 }

@@ -29,7 +29,7 @@ import { RaftSpans } from './raft-spans.js';
 import { type Bootstrap, type RecoveredState, recover } from './recovery.js';
 import { type CompactionOptions, Snapshots } from './snapshots.js';
 import { SpareFollowers } from './spare-followers.js';
-import { ticksOf } from './ticks.js';
+import { toTicks } from './ticks.js';
 
 /** Election timeouts without a response from the disk before this member gives up leadership. */
 const diskStallTimeouts = 4;
@@ -124,15 +124,15 @@ class RaftLoop implements RaftNode, RaftReceiver {
   readonly #compressor: LogCompressor;
   readonly #spans: RaftSpans;
   readonly #electionSteps: ElectionSteps;
-  /** Sends the core's messages to `#spares`. May delay messages that only report a commit index. */
+  /** Sends the core's messages to `#followerBatcher`. May delay messages that only report a commit index. */
   readonly #commitNotifier: CommitNotifier;
   /** Sends messages to the transport. May delay those to followers that are not needed for a majority. */
-  readonly #spares: SpareFollowers;
+  readonly #followerBatcher: SpareFollowers;
   readonly #recordFsync: (tookMs: number) => void;
   readonly #statusListeners = new Set<(status: RaftStatus) => void>();
   #timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number };
   #lastStatus: RaftStatus;
-  #scheduled = false;
+  #isScheduled = false;
   #stopReason: RaftUnavailableError | undefined;
   readonly #clock: RaftClock;
 
@@ -169,8 +169,8 @@ class RaftLoop implements RaftNode, RaftReceiver {
       nameOf,
       electionTimeoutMs,
     });
-    this.#spares = new SpareFollowers(world, options.transport, (member) => this.#raft.canCommitWithout(member));
-    this.#commitNotifier = new CommitNotifier(world, this.#spares);
+    this.#followerBatcher = new SpareFollowers(world, options.transport, (member) => this.#raft.canCommitWithout(member));
+    this.#commitNotifier = new CommitNotifier(world, this.#followerBatcher);
     this.#recordFsync = createFsyncRecorder(options.telemetry.metrics);
     this.#snapshots = new Snapshots({
       raft: this.#raft,
@@ -180,18 +180,18 @@ class RaftLoop implements RaftNode, RaftReceiver {
       transport: options.transport,
       log,
       options,
-      withDisk: (work) => this.#disk.use(work).finally(() => this.#schedule()),
+      withDisk: (work) => this.#disk.runExclusive(work).finally(() => this.#scheduleRun()),
       catchUpClock: () => this.#clock.catchUp(),
-      changed: () => this.#schedule(),
+      changed: () => this.#scheduleRun(),
       onDiskFailure: (error) => this.#onDiskFailure(error),
       stopped: () => this.#stopReason !== undefined,
     });
     options.transport.onRefused((member) => {
       if (this.#stopReason !== undefined) return;
       this.#clock.catchUp();
-      this.#raft.unreachable(member);
+      this.#raft.reportUnreachable(member);
       this.#electionSteps.recordChanges(true);
-      this.#schedule();
+      this.#scheduleRun();
     });
     this.#lastStatus = this.status();
     const { lastIndex, commitIndex, appliedIndex, term } = this.#lastStatus;
@@ -199,7 +199,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
   }
 
   start(): void {
-    this.#schedule();
+    this.#scheduleRun();
   }
 
   #onWake(): void {
@@ -209,24 +209,24 @@ class RaftLoop implements RaftNode, RaftReceiver {
   }
 
   #clockOptions(): RaftClockOptions {
-    return { tickMs: ticksOf(this.#timeouts).tickMs, electionTimeoutMs: this.#timeouts.electionTimeoutMs };
+    return { tickMs: toTicks(this.#timeouts).tickMs, electionTimeoutMs: this.#timeouts.electionTimeoutMs };
   }
 
   enqueue(data: Uint8Array): Promise<unknown> {
     if (this.#stopReason !== undefined) return Promise.reject(this.#stopReason);
-    this.#schedule();
+    this.#scheduleRun();
     return this.#proposals.add(data);
   }
 
   readIndex(): Promise<void> {
     if (this.#stopReason !== undefined) return Promise.reject(this.#stopReason);
-    this.#schedule();
+    this.#scheduleRun();
     return this.#reads.add();
   }
 
   async changeMembership(changes: readonly MembershipChange[], context: Uint8Array): Promise<unknown> {
     if (this.#stopReason !== undefined) throw this.#stopReason;
-    this.#schedule();
+    this.#scheduleRun();
     return this.#proposals.addChange(changes, context);
   }
 
@@ -237,18 +237,18 @@ class RaftLoop implements RaftNode, RaftReceiver {
       return Promise.reject(this.#proposals.checkCanPropose() ?? this.#transfer.badTransfereeError(to));
     if (outcome === 'badTransferee') return Promise.reject(this.#transfer.badTransfereeError(to));
     if (to === this.#raft.id) return Promise.resolve();
-    this.#schedule();
+    this.#scheduleRun();
     return this.#transfer.wait(to, this.#timeouts.electionTimeoutMs);
   }
 
   setTimeouts(timeouts: { readonly electionTimeoutMs: number; readonly heartbeatIntervalMs: number }): void {
     if (this.#options.leaseReads)
       throw new RangeError('lease reads rely on the timeouts that the members started with');
-    const ticks = ticksOf(timeouts);
+    const ticks = toTicks(timeouts);
     this.#timeouts = timeouts;
     this.#clock.setOptions(this.#clockOptions());
     this.#raft.setTicks(ticks);
-    this.#schedule();
+    this.#scheduleRun();
   }
 
   message(message: RaftMessage): void {
@@ -258,7 +258,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#raft.step(message);
     this.#electionSteps.recordChanges();
     // Most messages of an idle group, such as responses to heartbeats, leave nothing to do.
-    if (this.#raft.hasReady(this.#disk.isFree)) this.#schedule();
+    if (this.#raft.hasReady(this.#disk.isFree)) this.#scheduleRun();
     else this.#notifyAndSleep();
   }
 
@@ -315,11 +315,11 @@ class RaftLoop implements RaftNode, RaftReceiver {
 
   /* ------------------------------------------------------------ the loop */
 
-  #schedule(): void {
-    if (this.#scheduled || this.#stopReason !== undefined) return;
-    this.#scheduled = true;
+  #scheduleRun(): void {
+    if (this.#isScheduled || this.#stopReason !== undefined) return;
+    this.#isScheduled = true;
     this.#world.timers.setImmediate(() => {
-      this.#scheduled = false;
+      this.#isScheduled = false;
       this.#run();
     });
   }
@@ -339,7 +339,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
 
   #notifyAndSleep(): void {
     this.#notifyStatus();
-    this.#clock.sleep(Math.min(this.#reads.retryAtMs, this.#disk.stallDeadlineMs));
+    this.#clock.scheduleWake(Math.min(this.#reads.retryAtMs, this.#disk.stallDeadlineMs));
   }
 
   /** Carries out one Ready of the core: sends, writes to disk, applies. */
@@ -446,7 +446,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
     this.#stopReason = reason;
     this.#clock.stop();
     this.#commitNotifier.stop();
-    this.#spares.stop();
+    this.#followerBatcher.stop();
     this.#transfer.fail(reason);
     this.#reads.rejectAll(reason);
     this.#proposals.rejectAll(reason);
@@ -456,7 +456,7 @@ class RaftLoop implements RaftNode, RaftReceiver {
 
 function createRaft(world: World, options: RaftNodeOptions, { hardState, log, configuration }: RecoveredState): Raft {
   const { id, leaseReads, learnerReadyEntries } = options;
-  const { tickMs, electionTicks, heartbeatTicks } = ticksOf(options);
+  const { tickMs, electionTicks, heartbeatTicks } = toTicks(options);
   return new Raft(
     {
       id,

@@ -29,11 +29,11 @@ export class RaftSpans {
    * entry is sampled.
    */
   startAppend(entries: readonly Entry[], role: string): (() => void) | undefined {
-    const sampled = this.#sampled(entries);
-    if (sampled === undefined) return undefined;
+    const sampledEntries = this.#findSampled(entries);
+    if (sampledEntries === undefined) return undefined;
     const startedAtMs = this.#clock.monotonicMs();
     return () => {
-      for (const { trace, index, term } of sampled) {
+      for (const { trace, index, term } of sampledEntries) {
         const attributes = {
           'raft.index': index,
           'raft.term': term,
@@ -51,25 +51,25 @@ export class RaftSpans {
    * entries.
    */
   apply(committedEntries: readonly Entry[]): (() => void) | undefined {
-    const sampled = this.#sampled(committedEntries);
-    if (sampled === undefined) {
+    const sampledEntries = this.#findSampled(committedEntries);
+    if (sampledEntries === undefined) {
       if (this.#syncedAtMsByIndex.size >= trackedEntriesMax) this.#syncedAtMsByIndex.clear();
       return undefined;
     }
     const nowMs = this.#clock.monotonicMs();
-    for (const { trace, index, term } of sampled) {
+    for (const { trace, index, term } of sampledEntries) {
       const attributes = { 'raft.index': index, 'raft.term': term };
       // Without a recorded time of the fsync, as after a restart or beyond `trackedEntriesMax`, the span is empty.
       this.#tracer.record('raft commit', trace, this.#syncedAtMsByIndex.get(index) ?? nowMs, attributes);
       this.#syncedAtMsByIndex.delete(index);
     }
     return () => {
-      for (const { trace, index } of sampled)
+      for (const { trace, index } of sampledEntries)
         this.#tracer.record('raft apply', trace, nowMs, { 'raft.index': index });
     };
   }
 
-  #sampled(entries: readonly Entry[]): SampledEntry[] | undefined {
+  #findSampled(entries: readonly Entry[]): SampledEntry[] | undefined {
     let sampledEntries: SampledEntry[] | undefined;
     for (const { index, term, type, data } of entries) {
       const trace = type === 'normal' ? sampledTraceOf(data) : undefined;

@@ -52,15 +52,15 @@ export async function recover(dependencies: {
     `${dependencies.directory}: the log begins after entry ${logBaseIndex(contents)} and no intact snapshot covers the entries before. ${lostDataRemedy('NAME')}`,
   );
   if (baseState === undefined) throw missingSnapshotError;
-  const termAt = new Map(contents.entries.map(({ index, term }) => [index, term]));
+  const termByIndex = new Map(contents.entries.map(({ index, term }) => [index, term]));
   // Prefer the term recorded in a snapshot: the log may hold an entry at its index that was never committed.
   const term =
     [newestSnapshot?.metadata, contents.snapshot].find((snapshot) => snapshot?.index === baseState.index)?.term ??
-    termAt.get(baseState.index) ??
+    termByIndex.get(baseState.index) ??
     (baseState.index === bootstrapIndex ? bootstrapTerm : undefined);
   if (term === undefined || logBaseIndex(contents) > baseState.index) throw missingSnapshotError;
   const metadata = { ...baseState, term };
-  if (termAt.get(baseState.index) === term) return recoverWholeLog(contents, metadata);
+  if (termByIndex.get(baseState.index) === term) return recoverWholeLog(contents, metadata);
   if (contents.snapshot?.index === baseState.index)
     return {
       hardState: contents.hardState,

@@ -83,16 +83,16 @@ export class Snapshots {
     const { log } = raft;
     const { durable } = stateMachine;
     const last = durable === undefined ? log.applied : Math.min(log.applied, durable.index);
-    const upTo = Math.min(
+    const compactIndex = Math.min(
       last - 1,
       Math.max(last - options.snapshotKeepEntries, log.compactionIndexFor(this.#logBytesMax * retainedRatio)),
     );
-    if (upTo <= log.snapshot.index) return;
+    if (compactIndex <= log.snapshot.index) return;
     // After a restart the newest snapshot is often recent enough, because the log was
     // not shortened before the stop.
-    if (durable !== undefined || (store.latest?.metadata.index ?? 0) >= upTo)
-      void this.#runInBackground(() => this.#compactLog(upTo));
-    else void this.#createSnapshot((file) => this.#compactLog(Math.min(upTo, file.metadata.index)));
+    if (durable !== undefined || (store.latest?.metadata.index ?? 0) >= compactIndex)
+      void this.#runInBackground(() => this.#compactLog(compactIndex));
+    else void this.#createSnapshot((file) => this.#compactLog(Math.min(compactIndex, file.metadata.index)));
   }
 
   #needsCompaction(): boolean {
@@ -119,11 +119,11 @@ export class Snapshots {
     return Math.max(this.#dependencies.options.logBytesMax, this.#snapshotBytes * logSizeRatio);
   }
 
-  async #compactLog(upTo: number): Promise<void> {
+  async #compactLog(compactIndex: number): Promise<void> {
     const { raft, wal, stopped } = this.#dependencies;
-    if (stopped() || upTo <= raft.log.snapshot.index) return;
-    raft.log.compact(upTo);
-    await wal.releaseTo(upTo);
+    if (stopped() || compactIndex <= raft.log.snapshot.index) return;
+    raft.log.compact(compactIndex);
+    await wal.releaseTo(compactIndex);
   }
 
   #metadata(): SnapshotMetadata {
@@ -164,7 +164,7 @@ export class Snapshots {
       } catch (error) {
         log.warn({ to, error }, 'a snapshot was not received; it is sent again');
       } finally {
-        raft.snapshotSent(to, index);
+        raft.onSnapshotSent(to, index);
         changed();
       }
     });

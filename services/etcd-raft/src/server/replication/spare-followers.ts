@@ -5,7 +5,7 @@ import type { RaftMessage } from '../../raft/types.js';
 import type { RaftTransport } from '../peers/raft-transport.js';
 
 /** Messages that follow each other within this time count as a burst. */
-const seriesGapMs = 5;
+const burstGapMs = 5;
 /**
  * How long messages are held for a spare follower, which is a follower that the leader does not need for a
  * quorum.
@@ -28,7 +28,7 @@ export class SpareFollowers {
   readonly #isSpare: (member: MemberId) => boolean;
   readonly #heldMessages = new Map<MemberId, HeldMessage[]>();
   readonly #lastMessageAtMs = new Map<MemberId, number>();
-  #timer: Timer | undefined;
+  #flushTimer: Timer | undefined;
 
   constructor(
     world: Pick<World, 'clock' | 'timers'>,
@@ -45,7 +45,7 @@ export class SpareFollowers {
     if (canDelay(message) && this.#isSpare(message.to) && this.#isInBurst(message.to)) {
       if (heldMessages === undefined) this.#heldMessages.set(message.to, [message]);
       else coalesce(heldMessages, message);
-      this.#timer ??= this.#world.timers.setTimeout(() => this.#flush(), holdMs);
+      this.#flushTimer ??= this.#world.timers.setTimeout(() => this.#flush(), holdMs);
       return;
     }
     if (heldMessages !== undefined) this.#sendHeldMessages(message.to, heldMessages);
@@ -53,19 +53,19 @@ export class SpareFollowers {
   }
 
   stop(): void {
-    this.#timer?.cancel();
+    this.#flushTimer?.cancel();
     this.#heldMessages.clear();
   }
 
   #isInBurst(member: MemberId): boolean {
     const nowMs = this.#world.clock.monotonicMs();
-    const sinceMs = nowMs - (this.#lastMessageAtMs.get(member) ?? Number.NEGATIVE_INFINITY);
+    const elapsedMs = nowMs - (this.#lastMessageAtMs.get(member) ?? Number.NEGATIVE_INFINITY);
     this.#lastMessageAtMs.set(member, nowMs);
-    return sinceMs < seriesGapMs;
+    return elapsedMs < burstGapMs;
   }
 
   #flush(): void {
-    this.#timer = undefined;
+    this.#flushTimer = undefined;
     for (const [member, heldMessages] of this.#heldMessages) this.#sendHeldMessages(member, heldMessages);
   }
 

@@ -17,7 +17,7 @@ interface Ticks {
  * Converts the timeouts from milliseconds to ticks. Throws RangeError if the election timeout is shorter than
  * two heartbeat intervals.
  */
-export function ticksOf(timeouts: {
+export function toTicks(timeouts: {
   readonly electionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
 }): Ticks {

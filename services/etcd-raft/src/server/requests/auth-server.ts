@@ -2,7 +2,7 @@ import { type ResponseHeader, storeError } from '@kubelab/store';
 import type { AuthServer, Caller } from '../../etcd-server.js';
 import type { AuthOperation } from '../../state/entry.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
-import { authenticateCaller, readBarrier, type ServerDependencies, submitCommand, throwIf } from './dependencies.js';
+import { authenticateCaller, readBarrier, type ServerDependencies, submitCommand, throwIfError } from './dependencies.js';
 
 const tokenKeyBytes = 32;
 const saltBytes = 16;
@@ -30,7 +30,7 @@ export function createAuthServer(dependencies: ServerDependencies, hasher: Passw
     userChangePassword: async (user, password, caller) => {
       await authorizeAdmin(dependencies, caller);
       // A user without a password is identified by its certificate only, and cannot be given a password.
-      const hasNoPassword = dependencies.state.auth.user(user)?.passwordHash === '';
+      const hasNoPassword = dependencies.state.auth.getUser(user)?.passwordHash === '';
       const passwordHash = hasNoPassword ? '' : await hashPassword(password);
       return submitChange({ type: 'userChangePassword', user, passwordHash }, caller);
     },
@@ -50,7 +50,7 @@ export function createAuthServer(dependencies: ServerDependencies, hasher: Passw
 /** Checks the caller before a password is hashed, because hashing is slow. */
 async function authorizeAdmin(dependencies: ServerDependencies, caller: Caller): Promise<void> {
   await readBarrier(dependencies);
-  throwIf(dependencies.state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
+  throwIfError(dependencies.state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
 }
 
 function createReadHandlers(
@@ -63,7 +63,7 @@ function createReadHandlers(
     const origin = authenticateCaller(dependencies, caller);
     const authError = auth.checkAdmin(origin);
     if (authError?.code === 'permissionDenied' && origin.user !== undefined && isSelf(origin.user)) return;
-    throwIf(authError);
+    throwIfError(authError);
   };
   return {
     status: async (caller) => {
@@ -72,16 +72,16 @@ function createReadHandlers(
     },
     userGet: async (name, caller) => {
       await authorize(caller, (user) => user === name);
-      const user = auth.user(name);
+      const user = auth.getUser(name);
       if (user === undefined) throw storeError('userNotFound');
       return { header: dependencies.header(), roles: user.roles };
     },
     userList: async (caller) => {
       await authorize(caller);
-      return { header: dependencies.header(), users: auth.users() };
+      return { header: dependencies.header(), users: auth.userNames() };
     },
     roleGet: async (name, caller) => {
-      await authorize(caller, (user) => auth.user(user)?.roles.includes(name) === true);
+      await authorize(caller, (user) => auth.getUser(user)?.roles.includes(name) === true);
       const role = auth.getRole(name);
       if (role === undefined) throw storeError('roleNotFound');
       return { header: dependencies.header(), permissions: role.permissions };
@@ -107,10 +107,10 @@ async function authenticate(
   await readBarrier(dependencies);
   for (;;) {
     if (!auth.enabled) throw storeError('authNotEnabled');
-    const passwordHash = auth.user(name)?.passwordHash ?? '';
+    const passwordHash = auth.getUser(name)?.passwordHash ?? '';
     const isPasswordValid = await hasher.matches(password, passwordHash, signal);
     // Hashing takes a while, so the password may have been changed meanwhile.
-    if ((auth.user(name)?.passwordHash ?? '') !== passwordHash) continue;
+    if ((auth.getUser(name)?.passwordHash ?? '') !== passwordHash) continue;
     if (!auth.enabled) throw storeError('authNotEnabled');
     if (!isPasswordValid) throw storeError('authFailed');
     return {

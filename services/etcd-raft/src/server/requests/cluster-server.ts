@@ -2,7 +2,7 @@ import { invalidArgument, type MemberId, storeError } from '@kubelab/store';
 import type { MembershipChange } from '../../contract.js';
 import type { Caller, EtcdServer, Member, MembersResponse } from '../../etcd-server.js';
 import { addedMemberId, encodeMemberInfo } from '../../state/members.js';
-import { authenticateCaller, readBarrier, type ServerDependencies, submitCommand, throwIf } from './dependencies.js';
+import { authenticateCaller, readBarrier, type ServerDependencies, submitCommand, throwIfError } from './dependencies.js';
 
 /** Same limit as in etcd. Each learner costs the leader a snapshot and a copy of the log. */
 const learnersMax = 1;
@@ -21,7 +21,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
   const { members } = dependencies.state;
   const authorize = async (caller: Caller) => {
     await readBarrier(dependencies);
-    throwIf(dependencies.state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
+    throwIfError(dependencies.state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
   };
   const applyChanges = async (
     changes: readonly MembershipChange[],
@@ -44,7 +44,7 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
         throw storeError('peerUrlExists');
       if (isLearner && list.filter((member) => member.isLearner).length >= learnersMax)
         throw storeError('tooManyLearners');
-      if (!isLearner) checkEnoughVotersStarted(list, { voters: 1, started: 0 });
+      if (!isLearner) checkEnoughVotersStarted(list, { voterCount: 1, startedCount: 0 });
       const id = addedMemberId(dependencies.clusterId, peerUrls, dependencies.world.random.id(nonceLength));
       const memberInfo = { id, name: '', peerUrls };
       const addition = { type: isLearner ? 'addLearner' : 'addVoter', id } as const;
@@ -56,8 +56,8 @@ export function createClusterServer(dependencies: ServerDependencies): ClusterAp
       await authorize(caller);
       const member = requireMember(dependencies, id);
       // The change in the number of started members. A member has no name until it first starts.
-      const started = member.name === '' ? 0 : -1;
-      if (!member.isLearner && started < 0) checkEnoughVotersStarted(members.list, { voters: -1, started });
+      const startedCount = member.name === '' ? 0 : -1;
+      if (!member.isLearner && startedCount < 0) checkEnoughVotersStarted(members.list, { voterCount: -1, startedCount });
       return applyChanges([{ type: 'remove', id }]);
     },
     memberUpdate: async ({ id, peerUrls }, caller) => {
@@ -99,13 +99,13 @@ function checkUrls(urls: readonly string[]): void {
  */
 function checkEnoughVotersStarted(
   members: readonly Member[],
-  change: { readonly voters: number; readonly started: number },
+  change: { readonly voterCount: number; readonly startedCount: number },
 ): void {
   const currentVoters = members.filter((member) => !member.isLearner);
-  const started = currentVoters.filter((member) => member.name !== '').length + change.started;
-  const voters = currentVoters.length + change.voters;
+  const startedCount = currentVoters.filter((member) => member.name !== '').length + change.startedCount;
+  const voterCount = currentVoters.length + change.voterCount;
   // A cluster of one member may always add a second, which cannot have started yet.
-  if (currentVoters.length === 1 && change.voters > 0 && started === 1) return;
-  if (started >= Math.floor(voters / 2) + 1) return;
+  if (currentVoters.length === 1 && change.voterCount > 0 && startedCount === 1) return;
+  if (startedCount >= Math.floor(voterCount / 2) + 1) return;
   throw storeError('notEnoughStarted');
 }

@@ -28,9 +28,9 @@ import {
   authenticateCaller,
   readBarrier,
   type ServerDependencies,
-  submit,
+  submitEntry,
   submitCommand,
-  throwIf,
+  throwIfError,
   valueOrThrow,
 } from './dependencies.js';
 import { Forwarder } from './forwarder.js';
@@ -113,7 +113,7 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
   const leader = new LeaderMonitor(world, node, electionTimeoutMs);
   const server: EtcdServer = {
     ...createKvApi(dependencies, quota, options.maxRequestBytes),
-    ...createLeaseApi(dependencies, quota, ttlMin(options)),
+    ...createLeaseApi(dependencies, quota, leaseTtlMin(options)),
     ...createMaintenanceApi(dependencies),
     ...createClusterServer(dependencies),
     auth: createAuthServer(dependencies, options.hasher),
@@ -140,7 +140,7 @@ export function createEtcdServer(options: EtcdServerOptions): RunningEtcdServer 
  * Shortest time to live of a lease, in seconds. As in etcd it is 1.5 election timeouts, so that no lease
  * expires during an election.
  */
-function ttlMin({ electionTimeoutMs }: EtcdServerOptions): number {
+function leaseTtlMin({ electionTimeoutMs }: EtcdServerOptions): number {
   return Math.ceil((1.5 * electionTimeoutMs) / 1000);
 }
 
@@ -155,22 +155,22 @@ function createKvApi(
   const { store, auth } = state;
   return {
     range: async (request, caller): Promise<RangeResponse> => {
-      throwIf(validateRange(request));
+      throwIfError(validateRange(request));
       if (request.serializable !== true) await readBarrier(dependencies);
       else checkHasState(dependencies);
-      throwIf(auth.checkRange(authenticateCaller(dependencies, caller), request, 'read'));
+      throwIfError(auth.checkRange(authenticateCaller(dependencies, caller), request, 'read'));
       const result = valueOrThrow(store.range(request));
       return { header: header(), ...result };
     },
     txn: async (bytes, caller): Promise<TxnResponse> => {
       if (bytes.byteLength > maxRequestBytes) throw storeError('requestTooLarge');
       const request = valueOrThrow(readTxn(bytes));
-      throwIf(validateTxn(request));
+      throwIfError(validateTxn(request));
       if (isReadOnly(request)) return runReadOnlyTxn(dependencies, request, caller);
       checkBacklog(dependencies);
       if (quota.isExceededBy(request, bytes.byteLength)) await quota.rejectWithNoSpace();
-      const write = () => submit(dependencies, caller, (origin) => encodeTxnEntry(bytes, origin));
-      const { revision, txn } = await traced(dependencies, caller, write);
+      const write = () => submitEntry(dependencies, caller, (origin) => encodeTxnEntry(bytes, origin));
+      const { revision, txn } = await traceWrite(dependencies, caller, write);
       if (txn === undefined) throw storeError('corrupt', { detail: 'a transaction gave no result' });
       return { header: header(revision), ...txn };
     },
@@ -185,14 +185,14 @@ function createKvApi(
       return header;
     },
     watch: (request, caller, sink) => {
-      throwIf(auth.checkRange(authenticateCaller(dependencies, caller), request, 'read'));
+      throwIfError(auth.checkRange(authenticateCaller(dependencies, caller), request, 'read'));
       return store.watchHub.watch(request, sink);
     },
   };
 }
 
 /** Traces a write until its effect is visible on this member. */
-async function traced(
+async function traceWrite(
   { telemetry, node }: ServerDependencies,
   { trace }: Caller,
   write: () => Promise<AppliedEntry>,
@@ -221,7 +221,7 @@ async function runReadOnlyTxn(
 ): Promise<TxnResponse> {
   if (!isSerializable(request)) await readBarrier(dependencies);
   else checkHasState(dependencies);
-  throwIf(checkTxnPermissions(request, authenticateCaller(dependencies, caller), dependencies.state));
+  throwIfError(checkTxnPermissions(request, authenticateCaller(dependencies, caller), dependencies.state));
   const { revision, succeeded, responses } = valueOrThrow(dependencies.state.store.readTxn(request));
   return { header: dependencies.header(revision), succeeded, responses };
 }
@@ -273,15 +273,15 @@ function createLeaseApi(
       const { ttl, grantedTtl } = id <= 0n ? { ttl: -1, grantedTtl: 0 } : await forwarder.leaseTimeToLive(id);
       if (!keys) return { header: header(), id, ttl, grantedTtl, keys: [] };
       await readBarrier(dependencies);
-      throwIf(checkLeaseKeys(id, 'read', authenticateCaller(dependencies, caller), state));
+      throwIfError(checkLeaseKeys(id, 'read', authenticateCaller(dependencies, caller), state));
       return { header: header(), id, ttl, grantedTtl, keys: lessor.keys(id) };
     },
     leaseLeases: async (caller) => {
       await readBarrier(dependencies);
       const origin = authenticateCaller(dependencies, caller);
-      throwIf(state.auth.checkUser(origin));
+      throwIfError(state.auth.checkUser(origin));
       const ids = lessor.ids();
-      if (state.auth.enabled) for (const id of ids) throwIf(checkLeaseKeys(id, 'read', origin, state));
+      if (state.auth.enabled) for (const id of ids) throwIfError(checkLeaseKeys(id, 'read', origin, state));
       return { header: header(), ids };
     },
   };
@@ -303,20 +303,20 @@ function randomLeaseId({ world }: ServerDependencies): LeaseId {
 class MemberPublisher {
   readonly #dependencies: ServerDependencies;
   readonly #clientUrls: readonly string[];
-  readonly #ticker: Timer;
+  readonly #retryTimer: Timer;
   readonly #unsubscribe: () => void;
   #isPublishing = false;
 
   constructor(dependencies: ServerDependencies, clientUrls: readonly string[]) {
     this.#dependencies = dependencies;
     this.#clientUrls = clientUrls;
-    this.#ticker = dependencies.world.timers.setInterval(() => this.#publish(), publishRetryMs);
+    this.#retryTimer = dependencies.world.timers.setInterval(() => this.#publish(), publishRetryMs);
     this.#unsubscribe = dependencies.node.onStatusChange(() => this.#publish());
     this.#publish();
   }
 
   close(): void {
-    this.#ticker.cancel();
+    this.#retryTimer.cancel();
     this.#unsubscribe();
   }
 
@@ -325,9 +325,9 @@ class MemberPublisher {
     const storedMember = state.members.get(memberId);
     if (storedMember === undefined || this.#isPublishing || node.status().leader === undefined) return;
     const urls = this.#clientUrls;
-    const same =
+    const hasSameUrls =
       storedMember.clientUrls.length === urls.length && storedMember.clientUrls.every((url, index) => url === urls[index]);
-    if (storedMember.name === name && same) {
+    if (storedMember.name === name && hasSameUrls) {
       this.close();
       return;
     }

@@ -49,7 +49,7 @@ export function readBarrier({ forwarder }: ServerDependencies): Promise<void> {
 }
 
 /**
- * The maximum number of times that `submit` proposes an entry. It retries if the entry is rejected because
+ * The maximum number of times that `submitEntry` proposes an entry. It retries if the entry is rejected because
  * users or roles changed concurrently.
  */
 const attemptsMax = 4;
@@ -58,7 +58,7 @@ const attemptsMax = 4;
  * Proposes a Raft log entry on behalf of a client. If users or roles change before the entry is applied, all
  * members refuse it. It is then checked again under the new rules and forwarded again.
  */
-export async function submit(
+export async function submitEntry(
   dependencies: ServerDependencies,
   caller: Caller,
   encode: (origin: Origin) => Uint8Array,
@@ -89,11 +89,11 @@ export async function submitCommand(
   command: Command,
   caller: Caller,
 ): Promise<ResponseHeader> {
-  const { revision } = await submit(dependencies, caller, (origin) => encodeEntry(command, origin));
+  const { revision } = await submitEntry(dependencies, caller, (origin) => encodeEntry(command, origin));
   return dependencies.header(revision);
 }
 
-export function throwIf(error: StoreError | undefined): void {
+export function throwIfError(error: StoreError | undefined): void {
   if (error !== undefined) throw error;
 }
 

@@ -3,7 +3,7 @@ import type { Timer, World } from '@kubelab/world';
 import type { MembershipChange, RaftNode, RaftStatus } from '../../contract.js';
 import type { ApplyResult, StoreState } from '../../state/state-machine.js';
 import type { AppliedEntry, LeaseTtl, LeaderRpcs, PeerClients } from '../peers/peers.js';
-import { isNotLeaderError, storeErrorOf, unavailable } from './raft-errors.js';
+import { isNotLeaderError, toStoreError, fromRaftError } from './raft-errors.js';
 
 /**
  * The size limit of both wait queues. At the limit, a request that needs to wait for a leader is rejected,
@@ -64,7 +64,7 @@ export class Forwarder {
       try {
         return await sendRequest();
       } catch (error) {
-        throw storeErrorOf(error);
+        throw toStoreError(error);
       }
     };
     return {
@@ -104,10 +104,10 @@ export class Forwarder {
       try {
         return await node.readIndex();
       } catch (error) {
-        if (!isNotLeaderError(error)) throw storeErrorOf(error);
+        if (!isNotLeaderError(error)) throw toStoreError(error);
         const nowMs = world.clock.monotonicMs();
         deadlineAtMs ??= nowMs + leaderWaitMs;
-        if (nowMs >= deadlineAtMs) throw unavailable(error);
+        if (nowMs >= deadlineAtMs) throw fromRaftError(error);
         await this.#waitForLeaderChange(deadlineAtMs - nowMs, node.status().leader !== undefined);
       }
     }
@@ -164,8 +164,8 @@ export class Forwarder {
     try {
       return { result: await sendRequest(this.#localHandlers) };
     } catch (error) {
-      if (isNotLeaderError(error)) return unavailable(error);
-      throw storeErrorOf(error);
+      if (isNotLeaderError(error)) return fromRaftError(error);
+      throw toStoreError(error);
     }
   }
 
@@ -201,7 +201,7 @@ export class Forwarder {
 
   #updateLeader({ id, leader }: RaftStatus): void {
     this.#remoteLeader = leader === id ? undefined : leader;
-    if (this.#remoteLeader !== undefined) this.#options.peerClients.warm(this.#remoteLeader);
+    if (this.#remoteLeader !== undefined) this.#options.peerClients.preconnect(this.#remoteLeader);
     this.#wakeLeaderWaiters();
   }
 

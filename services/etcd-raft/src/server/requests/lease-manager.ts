@@ -31,7 +31,7 @@ export interface LeaseManagerOptions {
 export class LeaseManager {
   readonly #options: LeaseManagerOptions;
   readonly #unsubscribe: () => void;
-  #ticker: Timer | undefined;
+  #expiryTimer: Timer | undefined;
   /** Set while this member leads, with the term. */
   #leadership: { readonly term: number; readonly promotion: Promise<boolean> } | undefined;
   #isClosed = false;
@@ -45,7 +45,7 @@ export class LeaseManager {
 
   /** Renews a lease. ttl -1 means that it does not exist. Rejects with RaftUnavailableError or StoreError. */
   async leaseKeepAlive(id: LeaseId): Promise<LeaseTtl> {
-    await this.#untilReady();
+    await this.#waitUntilReady();
     const { lessor, node } = this.#options;
     for (;;) {
       const renewal = lessor.renew(id, this.#nowMs());
@@ -59,7 +59,7 @@ export class LeaseManager {
   }
 
   async leaseTimeToLive(id: LeaseId): Promise<LeaseTtl> {
-    await this.#untilReady();
+    await this.#waitUntilReady();
     const remainingMs = this.#options.lessor.remainingMs(id, this.#nowMs());
     const lease = this.#options.lessor.get(id);
     return lease === undefined || remainingMs === undefined
@@ -76,7 +76,7 @@ export class LeaseManager {
   /**
    * Resolves when this member may handle leases. If it does not lead, it rejects with the error of enqueue().
    */
-  async #untilReady(): Promise<void> {
+  async #waitUntilReady(): Promise<void> {
     const leadership = this.#leadership;
     if (leadership !== undefined && (await leadership.promotion) && this.#leadership === leadership) return;
     // Propose an empty checkpoint to get the right error: if this member does not lead, enqueue() appends
@@ -122,16 +122,16 @@ export class LeaseManager {
 
   #demote(): void {
     this.#leadership = undefined;
-    this.#ticker?.cancel();
-    this.#ticker = undefined;
+    this.#expiryTimer?.cancel();
+    this.#expiryTimer = undefined;
     this.#options.lessor.demote();
   }
 
   #scheduleCheck(): void {
     const { lessor, world } = this.#options;
-    if (this.#ticker !== undefined || !lessor.isPrimary || lessor.size === 0) return;
-    this.#ticker = world.timers.setTimeout(() => {
-      this.#ticker = undefined;
+    if (this.#expiryTimer !== undefined || !lessor.isPrimary || lessor.size === 0) return;
+    this.#expiryTimer = world.timers.setTimeout(() => {
+      this.#expiryTimer = undefined;
       this.#checkLeases();
       this.#scheduleCheck();
     }, expiryCheckMs);

@@ -9,10 +9,10 @@ import {
   readBarrier,
   type ServerDependencies,
   submitCommand,
-  throwIf,
+  throwIfError,
   valueOrThrow,
 } from './dependencies.js';
-import { storeErrorOf } from './raft-errors.js';
+import { toStoreError } from './raft-errors.js';
 
 /**
  * Version of etcd's API that this member implements. kube-apiserver only sends watch progress requests to
@@ -35,11 +35,11 @@ type MaintenanceApi = Pick<
 export function createMaintenanceApi(dependencies: ServerDependencies): MaintenanceApi {
   const { state, node } = dependencies;
   const { store } = state;
-  const authorize = (caller: Caller) => throwIf(state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
+  const authorize = (caller: Caller) => throwIfError(state.auth.checkAdmin(authenticateCaller(dependencies, caller)));
   return {
     status: async (caller) => {
-      throwIf(state.auth.checkUser(authenticateCaller(dependencies, caller)));
-      return status(dependencies);
+      throwIfError(state.auth.checkUser(authenticateCaller(dependencies, caller)));
+      return buildStatus(dependencies);
     },
     alarm: (request, caller) => handleAlarm(dependencies, request, caller),
     defragment: async (caller) => {
@@ -59,7 +59,7 @@ export function createMaintenanceApi(dependencies: ServerDependencies): Maintena
     },
     snapshot: async (caller) => {
       authorize(caller);
-      return snapshot(dependencies);
+      return takeSnapshot(dependencies);
     },
     moveLeader: async (to, caller) => {
       authorize(caller);
@@ -68,14 +68,14 @@ export function createMaintenanceApi(dependencies: ServerDependencies): Maintena
       try {
         await node.transferLeadership(to);
       } catch (error) {
-        throw storeErrorOf(error);
+        throw toStoreError(error);
       }
       return dependencies.header();
     },
   };
 }
 
-function status(dependencies: ServerDependencies): Awaited<ReturnType<EtcdServer['status']>> {
+function buildStatus(dependencies: ServerDependencies): Awaited<ReturnType<EtcdServer['status']>> {
   const { state, node, name } = dependencies;
   const raftStatus = node.status();
   const alarms = state.alarms.list().map(({ memberId, alarm }) => {
@@ -108,7 +108,7 @@ async function handleAlarm(
   const { action, memberId, alarm: type } = request;
   if (action === 'get') {
     await readBarrier(dependencies);
-    throwIf(dependencies.state.auth.checkUser(authenticateCaller(dependencies, caller)));
+    throwIfError(dependencies.state.auth.checkUser(authenticateCaller(dependencies, caller)));
     return { header: dependencies.header(), alarms: alarms.list(memberId, type) };
   }
   const previousAlarms = alarms.list(memberId, type);
@@ -116,7 +116,7 @@ async function handleAlarm(
   return { header, alarms: action === 'deactivate' ? previousAlarms : alarms.list(memberId, type) };
 }
 
-async function snapshot({ state, world, header }: ServerDependencies): ReturnType<EtcdServer['snapshot']> {
+async function takeSnapshot({ state, world, header }: ServerDependencies): ReturnType<EtcdServer['snapshot']> {
   const yieldToEventLoop = () => new Promise<void>((resolve) => void world.timers.setImmediate(resolve));
   return { header: header(), ...(await saveState(state, yieldToEventLoop)) };
 }

@@ -5,13 +5,13 @@ import { InvalidMembershipChangeError, RaftUnavailableError } from '../../contra
  * Maps Raft errors to StoreErrors, which tell the caller whether a retry is safe. Returns other errors
  * unchanged.
  */
-export function storeErrorOf(error: unknown): unknown {
+export function toStoreError(error: unknown): unknown {
   if (error instanceof InvalidMembershipChangeError)
     return new StoreError('invalidArgument', `etcdserver: ${error.message}`, { cause: error });
-  return error instanceof RaftUnavailableError ? unavailable(error) : error;
+  return error instanceof RaftUnavailableError ? fromRaftError(error) : error;
 }
 
-export function unavailable(error: RaftUnavailableError): StoreError {
+export function fromRaftError(error: RaftUnavailableError): StoreError {
   const { reason, message, mayHaveCommitted } = error;
   const unavailableError = (text: string) =>
     new StoreError('unavailable', `etcdserver: ${text}`, {

@@ -102,9 +102,9 @@ export function storeService({ server, remoteLeaderName }: StoreServiceOptions):
       'store.watch': async (stream, request, context) => {
         try {
           const caller = new WireCaller(context);
-          const watch = decodeWatch(request.payload);
-          authorizeKeys(caller, () => [watch]);
-          await serveWatch({ server, stream, request: watch, caller });
+          const watchRequest = decodeWatch(request.payload);
+          authorizeKeys(caller, () => [watchRequest]);
+          await serveWatch({ server, stream, request: watchRequest, caller });
         } catch (error) {
           throw asWireError(error, undefined);
         }

@@ -41,7 +41,7 @@ export async function serveWatch(options: {
       stream.send({ head: null, payload: encodeOnce(response) });
       return true;
     },
-    writable: () => stream.writable(),
+    writable: () => stream.waitUntilWritable(),
     onCanceled: ({ compactRevision, message }) => {
       const error =
         compactRevision > 0

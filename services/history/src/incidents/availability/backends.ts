@@ -3,7 +3,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { is, isExit } from '../model/events.js';
 import { type Disturbance, type Failure, downtimeOf } from '../model/failures.js';
 import { isComponentKind } from '../model/names.js';
-import { clipSpans, covers, forever, mergeSpans, type Span, sharedBy, widened } from '../model/spans.js';
+import { clipSpans, covers, forever, mergeSpans, type Span, intersectSpans, widenSpan } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 
 /** A period in which a fault or failure acts on pods. */
@@ -21,7 +21,7 @@ export interface PodDisturbance extends Disturbance {
 export function isNodeContainerFailure({ component, onset }: Failure, model: ClusterModel): boolean {
   if (!model.evidence.isCompose || !isComponentKind(component, 'kubelet')) return false;
   const isTargeted = model.actions.some(
-    (action) => action.targets.includes(component) && covers(widened(action, timingErrorMs, 0), onset.timeMs),
+    (action) => action.targets.includes(component) && covers(widenSpan(action, timingErrorMs, 0), onset.timeMs),
   );
   return !isTargeted && !is(onset, 'component.failed') && !model.briefPauses.has(onset);
 }
@@ -63,9 +63,9 @@ export function backendHealthOf(
     const disturbancesAt = (nodeOrPod: string) => activeDisturbances.filter(({ places }) => places.includes(nodeOrPod));
     for (const places of [pods, nodes]) {
       disturbed.push(...places.flatMap(disturbancesAt));
-      allDisturbed.push(...sharedBy(places.map(disturbancesAt)));
+      allDisturbed.push(...intersectSpans(places.map(disturbancesAt)));
       stopped.push(
-        ...sharedBy(places.map((nodeOrPod) => disturbancesAt(nodeOrPod).filter(({ stopsPods }) => stopsPods))),
+        ...intersectSpans(places.map((nodeOrPod) => disturbancesAt(nodeOrPod).filter(({ stopsPods }) => stopsPods))),
       );
     }
   }
@@ -76,7 +76,7 @@ export function backendHealthOf(
   // believed dead, because a frozen pod still accepts connections.
   const isRefuted = (span: Span) => {
     const isDead = disturbed.some((cause) => isExit(cause.onset) && covers(cause, span.fromMs));
-    const innerSpan = widened(span, -timingErrorMs);
+    const innerSpan = widenSpan(span, -timingErrorMs);
     return [...observations, ...(isDead ? connections : [])].some(
       ({ succeeded, fromMs, toMs }) => succeeded > 0 && covers(innerSpan, fromMs) && covers(innerSpan, toMs),
     );

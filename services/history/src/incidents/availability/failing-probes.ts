@@ -1,7 +1,7 @@
 import type { ServiceAvailability } from '@kubelab/history/availability';
 import { type Event, is } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
-import { mergeSpans, type Span, sharedBy } from '../model/spans.js';
+import { mergeSpans, type Span, intersectSpans } from '../model/spans.js';
 import { sampleGapMs } from '../model/tolerances.js';
 
 /*
@@ -33,7 +33,7 @@ export function unprobedPeriodsOf(
         .list(pod)
         .filter((span) => span.fromMs < toMs && toMs - span.toMs < sampleGapMs)
         .map((span) => ({ fromMs: Math.max(fromMs, span.fromMs), toMs }));
-    return sharedBy(pods.map(failingPeriodsOf));
+    return intersectSpans(pods.map(failingPeriodsOf));
   });
   return mergeSpans(periods);
 }

@@ -4,7 +4,7 @@ import { is } from '../model/events.js';
 import { membershipsOf } from '../model/membership.js';
 import { Multimap } from '../model/multimap.js';
 import { failedPeriod, mergeSamples } from '../model/samples.js';
-import { forever, type Span, sharedBy, widened, without } from '../model/spans.js';
+import { forever, type Span, intersectSpans, widenSpan, without } from '../model/spans.js';
 import { type BackendHealth, backendHealthOf, podDisturbancesIn } from './backends.js';
 import { type BlindSpot, blindSpotsIn } from './blind-spots.js';
 import { failingProbesIn, unprobedPeriodsOf } from './failing-probes.js';
@@ -96,7 +96,7 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
   const apiserverPeriods = membershipsOf('apiserver', events, evidence.components).filter(
     ({ names }) => names.length > 0,
   );
-  const switchedOff = shutdowns.map(({ timeMs }) => ({
+  const shutdownPeriods = shutdowns.map(({ timeMs }) => ({
     fromMs: timeMs,
     toMs: events.find((event) => is(event, 'api.served') && event.timeMs > timeMs)?.timeMs ?? forever,
   }));
@@ -104,16 +104,16 @@ function apiObservations(model: ClusterModel, blindSpots: readonly BlindSpot[]):
   const requestFaults = actions.filter(({ targets, onset }) => targets.length === 0 && !onset.pods?.length);
   const unobservedSpans = [
     ...blindSpots.filter(({ hides }) => hides !== 'services'),
-    ...switchedOff,
+    ...shutdownPeriods,
     ...requestFaults,
   ];
   const noServerSpans = ['apiserver', 'endpoint'].flatMap((kind) => totalOutagesOf(model, kind));
-  const unconnected = [...api.refusedSpans, ...sharedBy([api.writes, api.backlogs])];
+  const connectionOutages = [...api.refusedSpans, ...intersectSpans([api.writes, api.backlogs])];
   return [
     { state: 'up', method: 'etcd-requests', spans: without(apiserverPeriods, [...unobservedSpans, ...api.writes]) },
-    { state: 'down', method: 'etcd-requests', spans: without(api.writes, [...noServerSpans, ...unconnected]) },
-    { state: 'down', method: 'components', spans: sharedBy([api.writes, noServerSpans]) },
-    { state: 'down', method: 'connections', spans: unconnected },
+    { state: 'down', method: 'etcd-requests', spans: without(api.writes, [...noServerSpans, ...connectionOutages]) },
+    { state: 'down', method: 'components', spans: intersectSpans([api.writes, noServerSpans]) },
+    { state: 'down', method: 'connections', spans: connectionOutages },
   ];
 }
 
@@ -131,18 +131,18 @@ function sampleObservations(
     const failures = failuresIn(methodSamples);
     const successes = methodSamples.filter(({ succeeded }) => succeeded > 0);
     // An outage is total unless a successful sample lies entirely within it.
-    const total = failures.filter(
+    const totalOutages = failures.filter(
       (run) => !successes.some(({ fromMs, toMs }) => run.fromMs <= fromMs && toMs <= run.toMs),
     );
     // kube-proxy may accept a connection for a pod that is unreachable.
-    const unproven = method === 'connections' ? allDisturbed : [];
-    const successSpans = mergeSamples(successes, nowMs).map((run) => widened(run, 0, 1));
+    const unprovenSpans = method === 'connections' ? allDisturbed : [];
+    const successSpans = mergeSamples(successes, nowMs).map((run) => widenSpan(run, 0, 1));
     return [
       { state: 'down', method, spans: failures },
       {
         state: 'up',
         method,
-        spans: without(successSpans, method === 'client' ? total : [...total, ...uncertainSpans, ...unproven]),
+        spans: without(successSpans, method === 'client' ? totalOutages : [...totalOutages, ...uncertainSpans, ...unprovenSpans]),
       },
     ];
   });

@@ -2,7 +2,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { is } from '../model/events.js';
 import { type Disturbance, type Failure, downtimeOf } from '../model/failures.js';
 import { isComponentKind } from '../model/names.js';
-import { covers, overlap, widened, without } from '../model/spans.js';
+import { covers, overlap, widenSpan, without } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 import type { PodDisturbance } from './backends.js';
 
@@ -51,7 +51,7 @@ function stopsForwarding(
       is(action.onset, 'fault.injected') &&
       !action.onset.sendsSignals &&
       action.targets.includes(component) &&
-      covers(widened(action, timingErrorMs, 0), onset.timeMs),
+      covers(widenSpan(action, timingErrorMs, 0), onset.timeMs),
   );
   return !isPartitioned && !briefPauses.has(onset);
 }

@@ -45,14 +45,14 @@ export function podRestartsOf(
     const fromMs = cause.toMs;
     const backendSnapshots = pointsIn(backends, { fromMs, toMs: forever });
     if (!backendSnapshots[0]?.nodes.includes(node)) return [];
-    const signsMs = [
+    const recoveryTimesMs = [
       podReadyEvents.find(({ name }) => backendSnapshots.some(({ pods }) => pods.includes(name)))?.timeMs,
       backendSnapshots.find(({ nodes }) => !nodes.includes(node))?.timeMs,
     ].filter((timeMs): timeMs is number => timeMs !== undefined && timeMs <= readyAtMs + longestTimeoutMs);
     // If the kubelet reports nothing about the pods, they have survived.
-    if (signsMs.length === 0 && nowMs > readyAtMs + expiryMs) return [];
+    if (recoveryTimesMs.length === 0 && nowMs > readyAtMs + expiryMs) return [];
     const success = connections.find(({ succeeded, toMs }) => succeeded > 0 && toMs >= fromMs);
-    const toMs = Math.min(...signsMs, success?.fromMs ?? forever);
+    const toMs = Math.min(...recoveryTimesMs, success?.fromMs ?? forever);
     return toMs > fromMs ? { ...cause, places: [node], fromMs, toMs } : [];
   });
 }

@@ -3,7 +3,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import { createEvent, type Event, is, isAbout, isExit, roleOf } from '../model/events.js';
 import type { Disturbance } from '../model/failures.js';
 import { isComponentKind, servesApi } from '../model/names.js';
-import { covers, lengthOf, overlap, type Span, widened } from '../model/spans.js';
+import { covers, lengthOf, overlap, type Span, widenSpan } from '../model/spans.js';
 import { expiryMs, inFlightMs, lateReportMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 
@@ -11,7 +11,7 @@ import type { IncidentGraph, Incidents } from './graph.js';
 export interface ApiImpact {
   readonly writes: Span[];
   readonly reads: Span[];
-  readonly slow: ApiOutages['slow'][number][];
+  readonly slow: ApiOutages['slowRequests'][number][];
   /** The write stalls of individual apiservers. */
   readonly byServer: (Span & { readonly server: string })[];
 }
@@ -63,9 +63,9 @@ function triggerOf(outage: Outage, suspects: Suspects, ownerOf?: Incidents['owne
     )
     .sort((a, b) => distanceFromStartMs(a) - distanceFromStartMs(b));
   // An election that finished before the last success belongs to the previous outage.
-  const settledMs = suspects.commits.findLast(({ timeMs }) => timeMs <= earliestMs)?.timeMs ?? 0;
+  const lastCommitAtMs = suspects.commits.findLast(({ timeMs }) => timeMs <= earliestMs)?.timeMs ?? 0;
   const onsetWindow = {
-    fromMs: Math.max(settledMs, earliestMs - inFlightMs),
+    fromMs: Math.max(lastCommitAtMs, earliestMs - inFlightMs),
     toMs: Math.min(toMs, fromMs + lateReportMs),
   };
   const symptom = suspects.symptoms.find(({ timeMs }) => covers(onsetWindow, timeMs));
@@ -73,12 +73,12 @@ function triggerOf(outage: Outage, suspects: Suspects, ownerOf?: Incidents['owne
     (symptom && failures.find((failure) => ownerOf?.(failure) === ownerOf?.(symptom))) ??
     failures[0] ??
     symptom ??
-    suspects.lastingDisturbances.findLast((span) => covers(widened(span, 0, timingErrorMs), fromMs))?.onset
+    suspects.lastingDisturbances.findLast((span) => covers(widenSpan(span, 0, timingErrorMs), fromMs))?.onset
   );
 }
 
 /** Returns a symptom for each long outage that has no suspect, so that it becomes an incident. */
-export function unexplainedStalls(model: ClusterModel): Event[] {
+export function findUnexplainedStalls(model: ClusterModel): Event[] {
   const { api, events, shutdowns, briefPauses, evidence } = model;
   const suspects = suspectsAmong(
     events.filter((event) => !isAbout(event, 'api') && !briefPauses.has(event)),
@@ -97,7 +97,7 @@ export function unexplainedStalls(model: ClusterModel): Event[] {
         lengthOf([outage], evidence.nowMs) >= lateReportMs && triggerOf(outage, suspects) === undefined,
     )
     .filter((outage) => !shutdowns.some(({ timeMs }) => Math.abs(timeMs - outage.fromMs) < expiryMs))
-    .filter((outage) => !apiserverStarts.some(({ timeMs }) => covers(widened(outage, lateReportMs), timeMs)))
+    .filter((outage) => !apiserverStarts.some(({ timeMs }) => covers(widenSpan(outage, lateReportMs), timeMs)))
     .map(({ fromMs }) => createEvent({ ...stallFields, timeMs: fromMs }));
 }
 
@@ -124,18 +124,18 @@ export function attributeApiOutages(
   const fatalEvents = graphs.flatMap(fatalEventsOf).sort((a, b) => a.timeMs - b.timeMs);
   for (const requestKind of ['writes', 'reads'] as const) {
     for (const outage of api[requestKind]) {
-      const shares = splitOutage(outage, triggerOf(outage, suspects, ownerOf), fatalEvents, ownerOf);
-      for (const { graph, ...span } of shares) impactOf(graph)[requestKind].push(span);
+      const segments = splitOutage(outage, triggerOf(outage, suspects, ownerOf), fatalEvents, ownerOf);
+      for (const { graph, ...span } of segments) impactOf(graph)[requestKind].push(span);
     }
   }
-  const suspectsOf = (matches: (names: readonly string[]) => boolean) =>
+  const findSuspectsMatching = (matches: (names: readonly string[]) => boolean) =>
     suspectsAmong(
       events.filter((event) => matches(componentsIn(event))),
       model,
     );
-  const etcdSuspects = suspectsOf((names) => !names.some((name) => isComponentKind(name, 'apiserver')));
+  const etcdSuspects = findSuspectsMatching((names) => !names.some((name) => isComponentKind(name, 'apiserver')));
   for (const server of new Set(api.byServer.map((outage) => outage.server))) {
-    const serverSuspects = suspectsOf((names) => names.includes(server));
+    const serverSuspects = findSuspectsMatching((names) => names.includes(server));
     for (const outage of api.byServer.filter((candidate) => candidate.server === server)) {
       const { writes, byServer } = impactOf(
         findCausingIncident(outage, serverSuspects) ?? findCausingIncident(outage, etcdSuspects),
@@ -147,9 +147,9 @@ export function attributeApiOutages(
       byServer.push({ server, fromMs, toMs: outage.toMs });
     }
   }
-  for (const request of api.slow) {
+  for (const request of api.slowRequests) {
     const stalled = graphs.find((graph) =>
-      impactOf(graph).writes.some((span) => covers(widened(span, inFlightMs, 0), request.fromMs)),
+      impactOf(graph).writes.some((span) => covers(widenSpan(span, inFlightMs, 0), request.fromMs)),
     );
     impactOf(stalled ?? findCausingIncident({ ...request, earliestMs: request.fromMs })).slow.push(request);
   }
@@ -179,13 +179,13 @@ function splitOutage(
   // An idle apiserver notices an outage only with its next request.
   const isDated =
     trigger !== undefined && covers({ fromMs: outage.earliestMs, toMs: outage.fromMs }, trigger.timeMs);
-  const shares = [{ graph: trigger && ownerOf(trigger), fromMs: isDated ? trigger.timeMs : outage.fromMs }];
+  const segments = [{ graph: trigger && ownerOf(trigger), fromMs: isDated ? trigger.timeMs : outage.fromMs }];
   for (const event of fatalEvents.filter(({ timeMs }) => covers(outage, timeMs))) {
     const graph = ownerOf(event);
-    if ((graph?.startMs ?? 0) > (shares.at(-1)?.graph?.startMs ?? 0))
-      shares.push({ graph, fromMs: event.timeMs });
+    if ((graph?.startMs ?? 0) > (segments.at(-1)?.graph?.startMs ?? 0))
+      segments.push({ graph, fromMs: event.timeMs });
   }
-  return shares
-    .map((share, index) => ({ ...share, toMs: shares[index + 1]?.fromMs ?? outage.toMs }))
+  return segments
+    .map((segment, index) => ({ ...segment, toMs: segments[index + 1]?.fromMs ?? outage.toMs }))
     .filter(({ fromMs, toMs }) => toMs > fromMs);
 }

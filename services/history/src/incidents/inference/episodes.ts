@@ -25,13 +25,13 @@ const sharedLimitCount = 4;
 export function originOf(graph: IncidentGraph, { cpuShortages }: ClusterModel): IncidentSummary['origin'] {
   const overload = overloadOf(graph);
   if (overload === undefined) return roleOf(graph.root) === 'symptom' ? 'unknown' : 'failure';
-  const throttled = cpuShortages
+  const throttledInstances = cpuShortages
     .filter(
       ({ onset, fromMs }) =>
         onset.cpuLimit === overload.cpuLimit && Math.abs(fromMs - overload.timeMs) < expiryMs,
     )
     .map(({ onset }) => onset.instance);
-  return overload.cpuLimit === undefined || new Set(throttled).size >= sharedLimitCount
+  return overload.cpuLimit === undefined || new Set(throttledInstances).size >= sharedLimitCount
     ? 'overload'
     : 'failure';
 }

@@ -4,14 +4,14 @@ import { type Condition, type ConditionKey, ConditionLedger, keysOpenedBy } from
 import { sortByTime, canOpenIncident, type Event, is, isAbout, componentsRemovedBy, roleOf } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
-import { covers, widened } from '../model/spans.js';
+import { covers, widenSpan } from '../model/spans.js';
 import { expiryMs, lateReportMs, longestTimeoutMs, reactionMs, recurrenceMs } from '../model/tolerances.js';
-import { unexplainedStalls } from './api-impact.js';
+import { findUnexplainedStalls } from './api-impact.js';
 import { sortCausally } from './causal-order.js';
 import { canFollowFromOverload, closingTimeMs, continuesEpisode, overloadOf } from './episodes.js';
 import { IncidentGraph, type Incidents, type Link } from './graph.js';
 import { recordedCausesOf } from './recorded-causes.js';
-import { isPartOfShutdown, isPartOfStartup, simultaneousIncident } from './roots.js';
+import { isPartOfShutdown, isPartOfStartup, findSimultaneousIncident } from './roots.js';
 import { inferLinks, isElection, type RuleContext } from './rules.js';
 import { Suspects } from './suspects.js';
 
@@ -46,24 +46,24 @@ class Grouping {
   #openGraphs: IncidentGraph[] = [];
   readonly #ledger = new ConditionLedger();
   readonly #incidentByGroup = new Map<string, IncidentGraph>();
-  readonly #startedMs = new Map<string, number>();
+  readonly #startTimesMs = new Map<string, number>();
   readonly #recordedLinks: ReadonlyMap<Event, readonly Link[]>;
 
   constructor(model: ClusterModel) {
     this.#model = model;
     this.#suspects = new Suspects(model);
     const events = model.events.filter((event) => !isAbout(event, 'api') && !this.#isStaleSchedulingFailure(event));
-    this.#recordedLinks = sortCausally(sortByTime([...events, ...unexplainedStalls(model)]), (event) =>
+    this.#recordedLinks = sortCausally(sortByTime([...events, ...findUnexplainedStalls(model)]), (event) =>
       recordedCausesOf(event, this.#suspects),
     );
   }
 
   run(): IncidentGraph[] {
     for (const [event, links] of sortCausally([...this.#recordedLinks.keys()], (event) =>
-      this.#withLaterCause(event),
+      this.#addLaterCause(event),
     )) {
       this.#closeIncidents(event.timeMs);
-      if (is(event, 'component.started')) this.#startedMs.set(event.instance, event.timeMs);
+      if (is(event, 'component.started')) this.#startTimesMs.set(event.instance, event.timeMs);
       if (this.#model.shutdowns.includes(event)) {
         const unresolvedGraphs = this.#openGraphs.filter(({ conditions }) =>
           conditions.some(({ closedBy }) => !closedBy),
@@ -81,7 +81,7 @@ class Grouping {
       graph.lastMs + longestTimeoutMs < timeMs &&
       closingTimeMs(graph) < timeMs &&
       !this.#model.api.writes.some(
-        (outage) => outage.fromMs <= graph.lastMs && covers(widened(outage, 0, expiryMs), timeMs),
+        (outage) => outage.fromMs <= graph.lastMs && covers(widenSpan(outage, 0, expiryMs), timeMs),
       );
     for (const graph of this.#openGraphs.filter(isOver)) {
       this.#openGraphs = this.#openGraphs.filter((other) => other !== graph);
@@ -104,7 +104,7 @@ class Grouping {
     return is(event, 'pod.unschedulable') && latestTimeOf('pod.bound') > latestTimeOf('pod.created');
   }
 
-  #withLaterCause(event: Event): readonly Link[] {
+  #addLaterCause(event: Event): readonly Link[] {
     const links = this.#recordedLinks.get(event) ?? [];
     if (this.#hasContextCause(links)) return links;
     return [...inferLinks((rule) => rule.findLaterCause?.(event, this.#model, this.#suspects)), ...links];
@@ -193,7 +193,7 @@ class Grouping {
   #incidentForRoot(event: Event, links: readonly Link[]): IncidentGraph | undefined {
     if (!canOpenIncident(event) || this.#isContext(event)) return undefined;
     const pause = links.find(({ cause }) => is(cause, 'component.silent'))?.cause;
-    if (pause === undefined && isPartOfStartup(event, this.#startedMs)) return undefined;
+    if (pause === undefined && isPartOfStartup(event, this.#startTimesMs)) return undefined;
     const existing = this.#incidentToJoin(event, links);
     if (existing !== undefined) return existing;
     const graph = new IncidentGraph(pause ?? event, this.#model.evidence.omissions);
@@ -211,7 +211,7 @@ class Grouping {
     const candidates = this.#openGraphs.filter((graph) => roleOf(event) === 'symptom' || !overloadOf(graph));
     return (
       this.#contextOf(links).flatMap((cause) => this.#openIncidentsByEvent.list(cause))[0] ??
-      simultaneousIncident(event, candidates, this.#model)
+      findSimultaneousIncident(event, candidates, this.#model)
     );
   }
 
@@ -221,27 +221,27 @@ class Grouping {
   }
 
   #add(graph: IncidentGraph, event: Event, links: readonly Link[]): void {
-    const within = (candidates: readonly Link[] = []) =>
+    const linksInGraph = (candidates: readonly Link[] = []) =>
       candidates.filter(({ cause }) => graph.links.has(cause));
-    const existingLinks = within(links);
+    const existingLinks = linksInGraph(links);
     for (const context of this.#contextOf(links)) {
       if (this.#openIncidentsByEvent.list(context).length > 0) continue;
-      const contextLinks = within(this.#recordedLinks.get(context));
+      const contextLinks = linksInGraph(this.#recordedLinks.get(context));
       graph.add(context, contextLinks.length === 0 && is(context, 'app.affected') ? existingLinks : contextLinks);
       this.#assign(context, graph);
     }
-    const causes = [...new Set([...existingLinks, ...within(links)])];
+    const causes = [...new Set([...existingLinks, ...linksInGraph(links)])];
     graph.add(event, causes);
     this.#assign(event, graph);
     if (causes.length === 0) graph.roots.push(event);
     if (event.group !== undefined && !overloadOf(graph)) this.#incidentByGroup.set(event.group, graph);
-    const totals = this.#model.totalFailures
+    const totalFailureKeys = this.#model.totalFailures
       .filter(({ onset }) => onset === event)
       .map(({ componentKind }): ConditionKey => ['noInstance', componentKind]);
     const keys = keysOpenedBy(event).filter(
       (key) => affectsCluster(key, event, graph) && !this.#pausesOnlyPods(key, event, graph),
     );
-    graph.conditions.push(...this.#ledger.open(event, [...keys, ...totals]));
+    graph.conditions.push(...this.#ledger.open(event, [...keys, ...totalFailureKeys]));
   }
 
   /**

@@ -32,10 +32,10 @@ export interface Progress {
 const closedAtMs = ({ closedBy }: Condition) => closedBy?.timeMs ?? forever;
 
 export function progressOf(graph: IncidentGraph, allGraphs: readonly IncidentGraph[]): Progress {
-  const open = stillOpen(graph.conditions);
+  const open = filterOpen(graph.conditions);
   const blockers = findBlockingConditions(graph, allGraphs);
-  const [blocker] = stillOpen(blockers);
-  const recovery = blocker === undefined ? withRouting(graph, findLastClosingEvent(graph, blockers)) : undefined;
+  const [blocker] = filterOpen(blockers);
+  const recovery = blocker === undefined ? extendToRoutingUpdate(graph, findLastClosingEvent(graph, blockers)) : undefined;
   const repair = open.length === 0 ? findLastClosingEvent(graph, graph.conditions) : undefined;
   const repairedMs = open.length === 0 ? (repair?.timeMs ?? graph.lastMs) : forever;
   const toMs = graph.has('fault.injected') ? repairedMs : (recovery?.timeMs ?? repairedMs);
@@ -43,7 +43,7 @@ export function progressOf(graph: IncidentGraph, allGraphs: readonly IncidentGra
 }
 
 /** A later condition replaces an earlier one with the same key. */
-function stillOpen(conditions: readonly Condition[]): Condition[] {
+function filterOpen(conditions: readonly Condition[]): Condition[] {
   const open = conditions.filter(({ closedBy }) => closedBy === undefined);
   return [...new Map(open.map((condition) => [`${condition.type} ${condition.name}`, condition])).values()];
 }
@@ -82,7 +82,7 @@ function findBlockingConditions(graph: IncidentGraph, allGraphs: readonly Incide
  * recurring failure crashes a container again later. A ready pod receives traffic only after the endpoints
  * and the proxies are updated.
  */
-function withRouting(graph: IncidentGraph, readyEvent: Event | undefined): Event | undefined {
+function extendToRoutingUpdate(graph: IncidentGraph, readyEvent: Event | undefined): Event | undefined {
   if (readyEvent === undefined) return undefined;
   if (
     graph.root.group !== undefined &&

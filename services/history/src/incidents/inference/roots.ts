@@ -19,12 +19,12 @@ import { threatensApi } from './rules.js';
 /** If this many components have just started, the whole cluster is starting. */
 const clusterStartCount = 4;
 
-/** Elections and expired Leases are normal after a start. `startedMs` has each component's latest start. */
-export function isPartOfStartup(event: Event, startedMs: ReadonlyMap<string, number>): boolean {
+/** Elections and expired Leases are normal after a start. `startTimesMs` has each component's latest start. */
+export function isPartOfStartup(event: Event, startTimesMs: ReadonlyMap<string, number>): boolean {
   if (roleOf(event) !== 'symptom') return false;
-  if (!isAbout(event, 'raft')) return event.timeMs - (startedMs.get(event.instance) ?? 0) < expiryMs;
+  if (!isAbout(event, 'raft')) return event.timeMs - (startTimesMs.get(event.instance) ?? 0) < expiryMs;
   return (
-    [...startedMs.values()].filter((atMs) => event.timeMs - atMs < detectionMs).length >= clusterStartCount
+    [...startTimesMs.values()].filter((atMs) => event.timeMs - atMs < detectionMs).length >= clusterStartCount
   );
 }
 
@@ -38,7 +38,7 @@ export function isPartOfShutdown(event: Event, { shutdowns }: ClusterModel): boo
 }
 
 /** Returns the incident of a failure that happened together with this one. */
-export function simultaneousIncident(
+export function findSimultaneousIncident(
   event: Event,
   graphs: readonly IncidentGraph[],
   { api }: ClusterModel,

@@ -6,7 +6,7 @@ import type { ClusterModel } from '../model/cluster-model.js';
 import type { Condition, ConditionKey } from '../model/conditions.js';
 import { type Event, is, isAbout, isExit, isPauseCommand, roleOf } from '../model/events.js';
 import { isComponentKind, nameOf, servesApi } from '../model/names.js';
-import { covers, widened } from '../model/spans.js';
+import { covers, widenSpan } from '../model/spans.js';
 import { clockErrorMs, detectionMs, expiryMs, reactionMs, timingErrorMs } from '../model/tolerances.js';
 import type { IncidentGraph, Link } from './graph.js';
 import { progressOf, threatensTraffic } from './progress.js';
@@ -122,7 +122,7 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
       model.actions.findLast(
         (action) =>
           is(action.onset, 'fault.injected') &&
-          covers(widened(action, clockErrorMs, timingErrorMs), event.timeMs) &&
+          covers(widenSpan(action, clockErrorMs, timingErrorMs), event.timeMs) &&
           (action.onset.pods?.includes(event.name) ||
             (action.onset.includesPods &&
               action.targets.includes(isExit(event) ? event.name : event.instance))),
@@ -143,7 +143,7 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
       model.cpuShortages.findLast(
         (shortage) =>
           shortage.onset.cpuLimit !== undefined &&
-          covers(widened(shortage, reactionMs, detectionMs), event.timeMs) &&
+          covers(widenSpan(shortage, reactionMs, detectionMs), event.timeMs) &&
           dependsOn(event, shortage.onset.instance),
       )?.onset,
   },
@@ -175,9 +175,9 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
     // Connections fail before the failure of their node is detected.
     findLaterCause: (event, { failures, briefPauses }, { index }) => {
       if (!is(event, 'app.failing')) return undefined;
-      const soon = { fromMs: event.timeMs, toMs: event.timeMs + reactionMs };
+      const detectionWindow = { fromMs: event.timeMs, toMs: event.timeMs + reactionMs };
       const cause = failures.find(
-        ({ component, fromMs }) => covers(soon, fromMs) && isComponentKind(component, 'kubelet'),
+        ({ component, fromMs }) => covers(detectionWindow, fromMs) && isComponentKind(component, 'kubelet'),
       )?.onset;
       if (cause === undefined || briefPauses.has(cause)) return undefined;
       const recovery = index.latest('app.recovered', event.subject, cause);
@@ -195,11 +195,11 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
       is(event, 'lease.lost', 'lease.holderLost', 'node.lost') && !hasContextCause,
     causeOf: ({ timeMs }, { model, graphs }) => {
       const outage = model.api.writes.findLast(
-        (span) => span.toMs - span.fromMs >= timingErrorMs && covers(widened(span, 0, expiryMs), timeMs),
+        (span) => span.toMs - span.fromMs >= timingErrorMs && covers(widenSpan(span, 0, expiryMs), timeMs),
       );
       if (outage === undefined) return undefined;
       return graphs.findLast(
-        (graph) => covers(widened(outage, timingErrorMs, 0), graph.startMs) && threatensApi(graph),
+        (graph) => covers(widenSpan(outage, timingErrorMs, 0), graph.startMs) && threatensApi(graph),
       )?.root;
     },
   },
@@ -213,8 +213,8 @@ const rules: Readonly<Record<InferenceRule, Rule>> = {
           shortage.onset.cpuLimit === undefined &&
           (is(event, 'component.silent')
             ? shortage.onset.instance === event.name &&
-              covers(widened(shortage, 0, -reactionMs), event.timeMs)
-            : covers(widened(shortage, 0, detectionMs), event.timeMs)),
+              covers(widenSpan(shortage, 0, -reactionMs), event.timeMs)
+            : covers(widenSpan(shortage, 0, detectionMs), event.timeMs)),
       )?.onset,
   },
   'closes-condition': { causeOfRepair: ({ openedBy }) => openedBy },

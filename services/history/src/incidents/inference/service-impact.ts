@@ -6,7 +6,7 @@ import { createEvent, type Event, is, isAbout } from '../model/events.js';
 import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { failedPeriod, mergeSamples } from '../model/samples.js';
-import { covers, forever, mergeSpans, type Span, widened, without } from '../model/spans.js';
+import { covers, forever, mergeSpans, type Span, widenSpan, without } from '../model/spans.js';
 import { detectionMs, inFlightMs, sampleGapMs, simultaneousMs } from '../model/tolerances.js';
 import type { IncidentGraph, Incidents } from './graph.js';
 import { type Progress, threatensTraffic } from './progress.js';
@@ -44,7 +44,7 @@ interface Context extends Incidents {
 
 type AttributedSpan = Span & { readonly graph: IncidentGraph | undefined };
 
-const touch = (a: Span, b: Span) => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
+const overlapsOrAdjoins = (a: Span, b: Span) => a.fromMs <= b.toMs && b.fromMs <= a.toMs;
 
 /** Assigns each period without pods, and each failed sample, to at most one incident. */
 export function attributeServiceOutages(
@@ -57,16 +57,16 @@ export function attributeServiceOutages(
     const podOutages = [...measured.stopped, ...measured.empty].map((span) =>
       attributeSpan(span, measured, context),
     );
-    const threats = failures.length === 0 ? [] : threatsTo(measured, failures, context);
+    const riskPeriods = failures.length === 0 ? [] : findRiskPeriods(measured, failures, context);
     const failurePeriods = mergeSpans(failures.map(failedPeriod), sampleGapMs);
     const samplesByIncident = Multimap.of(failures, (sample) => {
       const period = failedPeriod(sample);
-      const run = failurePeriods.find((span) => touch(span, period)) ?? period;
+      const run = failurePeriods.find((span) => overlapsOrAdjoins(span, period)) ?? period;
       // Proxies follow a new endpoint with a delay, and a pod without a probe is ready before it listens.
       const attributedSpan =
-        podOutages.find((span) => touch(span, period)) ??
-        threats.findLast((span) => touch(span, period)) ??
-        podOutages.findLast((span) => span.fromMs <= period.toMs && touch(widened(span, 0, sampleGapMs), run));
+        podOutages.find((span) => overlapsOrAdjoins(span, period)) ??
+        riskPeriods.findLast((span) => overlapsOrAdjoins(span, period)) ??
+        podOutages.findLast((span) => span.fromMs <= period.toMs && overlapsOrAdjoins(widenSpan(span, 0, sampleGapMs), run));
       return [attributedSpan?.graph];
     });
     for (const graph of new Set([...samplesByIncident.keys(), ...podOutages.map((span) => span.graph)])) {
@@ -104,7 +104,7 @@ function attributeSpan(span: Span, measured: MeasuredService, { graphs, ownerOf 
   // A Service that is scaled to zero gets no endpoint again.
   const end =
     events.find(
-      (event) => is(event, 'app.recovered') && covers(widened(span, -1, -sampleGapMs), event.timeMs),
+      (event) => is(event, 'app.recovered') && covers(widenSpan(span, -1, -sampleGapMs), event.timeMs),
     ) ??
     events.find(
       (event) =>
@@ -116,20 +116,20 @@ function attributeSpan(span: Span, measured: MeasuredService, { graphs, ownerOf 
 }
 
 /** Returns the periods in which incidents can make connections fail, the most likely ones last. */
-function threatsTo(
+function findRiskPeriods(
   { service, disturbed }: MeasuredService,
   failures: readonly ConnectionCount[],
   { progress, ownerOf }: Context,
 ): AttributedSpan[] {
   const trafficRisks: AttributedSpan[] = [];
-  const specific: AttributedSpan[] = [];
+  const serviceRisks: AttributedSpan[] = [];
   for (const [graph, { open, exposure }] of progress) {
     const leadMs = isAbout(graph.root, 'app', 'container') ? sampleGapMs : simultaneousMs;
     const fromMs = Math.min(graph.startMs, graph.root.earliestMs) - leadMs;
     const last = graph.eventsAbout(service).findLast((event) => !is(event, 'endpoint.added', 'proxy.added'));
     if (last !== undefined) {
       const isOpen = open.some(({ type, name }) => type === 'appFailing' && name === `service/${service}`);
-      specific.push({ graph, fromMs, toMs: isOpen ? forever : last.timeMs + sampleGapMs });
+      serviceRisks.push({ graph, fromMs, toMs: isOpen ? forever : last.timeMs + sampleGapMs });
     }
     const before = { fromMs: fromMs - detectionMs, toMs: fromMs };
     if (threatensTraffic(graph) && !failures.some((sample) => covers(before, failedPeriod(sample).toMs))) {
@@ -137,7 +137,7 @@ function threatsTo(
     }
   }
   const podRisks = disturbed.map(({ onset, fromMs, toMs }) => ({ graph: ownerOf(onset), fromMs, toMs }));
-  return [...trafficRisks, ...podRisks, ...specific];
+  return [...trafficRisks, ...podRisks, ...serviceRisks];
 }
 
 function computeImpact(
@@ -171,7 +171,7 @@ function computeImpact(
   const down = mergeSpans([...noPod, ...failing], simultaneousMs);
   const endMs = Math.max(...down.map(({ toMs }) => toMs));
   const leads = measured.unprobed.filter((precedingSpan) =>
-    down.some((span) => touch(widened(precedingSpan, 0, simultaneousMs), span)),
+    down.some((span) => overlapsOrAdjoins(widenSpan(precedingSpan, 0, simultaneousMs), span)),
   );
   const hasClientFailures = failures.some(({ method }) => method === 'client');
   return {
@@ -190,7 +190,7 @@ function computeImpact(
     isRecoveryObserved: successes.some(
       ({ toMs, method }) => toMs >= endMs && (method === 'client' || !hasClientFailures),
     ),
-    switchover: switchoverIn({ fromMs: graph.startMs, toMs: endMs + sampleGapMs }, measured, {
+    switchover: detectSwitchover({ fromMs: graph.startMs, toMs: endMs + sampleGapMs }, measured, {
       graph,
       podCreations,
     }),
@@ -210,7 +210,7 @@ function inferPartitionedClients(measured: MeasuredService, graph: IncidentGraph
     backendSnapshots.length > 0 &&
     backendSnapshots.every(({ nodes }) => nodes.length > 0) &&
     readiness?.lowest === readiness?.initial &&
-    !disturbed.some((span) => touch(span, period));
+    !disturbed.some((span) => overlapsOrAdjoins(span, period));
   const hasNoPods = service === systemServices.api || service === systemServices.dns;
   if (!arePodsUnaffected && !hasNoPods) return [];
   const { root } = graph;
@@ -224,7 +224,7 @@ function inferPartitionedClients(measured: MeasuredService, graph: IncidentGraph
  * Detects a failover to pods that were already running. An application that elects its own primary redirects
  * its Service by writing Endpoints or pod labels.
  */
-function switchoverIn(
+function detectSwitchover(
   outage: Span,
   { service, backends = [] }: MeasuredService,
   { graph, podCreations }: Pick<Context, 'podCreations'> & { graph: IncidentGraph },

@@ -39,10 +39,10 @@ export class Suspects {
     const isSelf = component === effect.instance;
     // An event cannot be caused by a failure of the same component from before its current process started,
     // or from after the event.
-    const started = isSelf
+    const startEvent = isSelf
       ? this.index.latest('component.started', `component/${component}`, effect)
       : undefined;
-    const isEligible = (event: Event) => event !== effect && event.timeMs >= (started?.timeMs ?? 0);
+    const isEligible = (event: Event) => event !== effect && event.timeMs >= (startEvent?.timeMs ?? 0);
     const aheadMs = isSelf || isAbout(effect, 'command') ? 0 : lagMs;
     const suspects = this.#failures
       .list(component)

@@ -3,7 +3,7 @@ import type { Evidence } from './evidence.js';
 import { type Failure, downtimeOf } from './failures.js';
 import { membershipsOf, collectPerMembership } from './membership.js';
 import { failedPeriod } from './samples.js';
-import { covers, forever, mergeSpans, overlap, type Span, sharedBy, without } from './spans.js';
+import { covers, forever, mergeSpans, overlap, type Span, intersectSpans, without } from './spans.js';
 import { sampleGapMs } from './tolerances.js';
 
 /**
@@ -28,7 +28,7 @@ export interface ApiOutages {
   /** An apiserver kept its connections, but completed no write. */
   readonly byServer: readonly (Outage & { readonly server: string })[];
   /** Single writes and consistent lists that took long. */
-  readonly slow: readonly (Span & { readonly request: 'write' | 'list' })[];
+  readonly slowRequests: readonly (Span & { readonly request: 'write' | 'list' })[];
 }
 
 const toOutage = ({ fromMs, toMs }: Span): Outage => ({ earliestMs: fromMs, fromMs, toMs });
@@ -56,7 +56,7 @@ export function apiOutagesIn(
       .flatMap(downtimeOf)
       .map(toOutage);
   const endpointOutages = collectPerMembership(membershipsOf('endpoint', events, components), (names) =>
-    sharedBy(names.map((name) => downtimesOf(name))),
+    intersectSpans(names.map((name) => downtimesOf(name))),
   );
   const refusedSpans = without(
     mergeSpans(apiConnections.filter(({ failed }) => failed > 0).map(failedPeriod), sampleGapMs),
@@ -65,14 +65,14 @@ export function apiOutagesIn(
       sampleGapMs,
     ),
   );
-  const waits = events
+  const slowOperations = events
     .filter((event) => is(event, 'api.hung'))
     .map(({ name, timeMs, untilMs = timeMs }) => ({ meter: name, fromMs: timeMs, toMs: untilMs }));
   // A handshake can also hang because of its client, so a wait only prolongs a known failure.
   const backlogsOf = (name: string): Outage[] =>
     downtimesOf(name, 'unresponsive').flatMap(({ toMs: resumedAtMs }) =>
-      waits
-        .filter((wait) => wait.meter === `${name}/handshakes` && covers(wait, resumedAtMs))
+      slowOperations
+        .filter((operation) => operation.meter === `${name}/handshakes` && covers(operation, resumedAtMs))
         .map(({ toMs }) => toOutage({ fromMs: resumedAtMs, toMs })),
     );
   const findOutages = (requestKind: 'writes' | 'reads') =>
@@ -97,7 +97,7 @@ export function apiOutagesIn(
         }),
       ),
     ),
-    slow: waits
+    slowRequests: slowOperations
       .filter(({ meter }) => !meter.endsWith('/handshakes'))
       .map(({ meter, ...span }) => ({ ...span, request: meter.endsWith('/writes') ? 'write' : 'list' })),
   };
@@ -121,13 +121,13 @@ function stallsOf(events: readonly Event[], server: string, requestKind: string)
 }
 
 /** Returns the periods in which no server had a success, from the moment at which a request waited. */
-function intersectOutages(servers: readonly (readonly Outage[])[]): Outage[] {
+function intersectOutages(outagesByServer: readonly (readonly Outage[])[]): Outage[] {
   // A stall begins after the last success, so that a single success keeps two stalls apart.
-  const possibleSpans = servers.map((list) =>
+  const possibleSpans = outagesByServer.map((list) =>
     list.map(({ earliestMs, fromMs, toMs }) => ({ fromMs: Math.min(fromMs, earliestMs + 1), toMs })),
   );
-  const allOutages = servers.flat();
-  return sharedBy(possibleSpans).flatMap((span) => {
+  const allOutages = outagesByServer.flat();
+  return intersectSpans(possibleSpans).flatMap((span) => {
     // Ignore apiservers that were already down. They do not show when the last remaining apiserver failed.
     const newOutages = allOutages.filter((outage) => overlap(outage, span) && outage.fromMs >= span.fromMs);
     const fromMs = Math.min(...newOutages.map((outage) => outage.fromMs));

@@ -12,9 +12,9 @@ import {
 import { membershipsOf, collectPerMembership } from './membership.js';
 import { componentKindOf, isObserver, isComponentKind } from './names.js';
 import { deriveQuorumEvents } from './quorum.js';
-import { shutdownsIn, withClusterCrashes, withMachineFailures } from './shared-fate.js';
+import { shutdownsIn, linkClusterCrashes, addMachineFailures } from './shared-fate.js';
 import { refineTimesByRequests, mergeFailureReports } from './sightings.js';
-import { covers, mergeSpans, type Span, sharedBy, widened } from './spans.js';
+import { covers, mergeSpans, type Span, intersectSpans, widenSpan } from './spans.js';
 import { detectionMs, reactionMs } from './tolerances.js';
 
 /**
@@ -46,8 +46,8 @@ export interface ClusterModel {
 
 export function buildModel(evidence: Evidence): ClusterModel {
   const { components, isCompose } = evidence;
-  const sighted = withClusterCrashes(mergeFailureReports(readEvents(evidence.records)));
-  const linkedEvents = isCompose ? withMachineFailures(sighted, components) : sighted;
+  const mergedEvents = linkClusterCrashes(mergeFailureReports(readEvents(evidence.records)));
+  const linkedEvents = isCompose ? addMachineFailures(mergedEvents, components) : mergedEvents;
   const api = apiOutagesIn(linkedEvents, failuresIn(linkedEvents), evidence);
   const events = refineTimesByRequests(linkedEvents, api.writes);
   const failures = failuresIn(events);
@@ -83,7 +83,7 @@ function totalFailuresIn(
     const downtimes = failures
       .filter(({ component }) => isComponentKind(component, componentKind))
       .flatMap(downtimeOf);
-    return mergeSpans(collectPerMembership(memberships, (names) => sharedBy(names.map(downtimesOf)))).flatMap(
+    return mergeSpans(collectPerMembership(memberships, (names) => intersectSpans(names.map(downtimesOf)))).flatMap(
       (span) => {
         const lastDowntime = downtimes.findLast(({ fromMs }) => fromMs === span.fromMs);
         return lastDowntime === undefined ? [] : { ...span, componentKind, onset: lastDowntime.onset };
@@ -97,7 +97,7 @@ function isBriefPause(event: Event, cpuShortages: readonly Span[], api: ApiOutag
   if (!is(event, 'component.silent') || untilMs === undefined) return false;
   // During a CPU shortage, tolerate pauses twice as long, because a process also waits for its threads and
   // child processes.
-  const isBusy = cpuShortages.some((shortage) => covers(widened(shortage, detectionMs), timeMs));
+  const isBusy = cpuShortages.some((shortage) => covers(widenSpan(shortage, detectionMs), timeMs));
   if (untilMs - latestMs >= (isBusy ? 2 : 1) * reactionMs) return false;
   const stallsWrites = api.writes.some(({ fromMs }) => covers({ fromMs: timeMs, toMs: untilMs }, fromMs));
   return !(stallsWrites && isComponentKind(name, 'etcd-raft', 'apiserver'));

@@ -70,7 +70,7 @@ const closesNodeConditions = { closes: [keyedByName('nodeNotReady', 'evictionPen
 const podKeys = [keyedByName('podUnavailable')];
 
 /** The conditions that each kind of event opens and closes. */
-const table: Readonly<
+const conditionsByEvent: Readonly<
   Partial<Record<StepKind, { readonly opens?: KeysOfEvent[]; readonly closes?: KeysOfEvent[] }>>
 > = {
   'fault.injected': { opens: [keyedByName('faultActive'), keyedByPartitionedNode('nodeCutOff')] },
@@ -148,7 +148,7 @@ export class ConditionLedger {
 
   /** Returns the keys of the conditions that an event resolves. */
   keysRepairedBy(event: Event): ConditionKey[] {
-    const keys = (table[event.kind]?.closes ?? []).flatMap((keysOf) => keysOf(event));
+    const keys = (conditionsByEvent[event.kind]?.closes ?? []).flatMap((keysOf) => keysOf(event));
     // If a lost node is back before it is tainted, no controller reports that it is Ready again.
     if (event.kind === 'component.ready' && this.find(['evictionPending', event.name]).length > 0) {
       keys.push(['evictionPending', event.name], ['nodeNotReady', event.name]);
@@ -166,8 +166,8 @@ export class ConditionLedger {
   /** Closes the `repairedKeys` conditions. Call this for every event, before open(). */
   close(event: Event, repairedKeys: readonly ConditionKey[]): void {
     const isNewProcess = event.kind === 'component.started';
-    const vanished = isNewProcess || event.kind === 'component.ended' ? processKeys(event.name) : [];
-    for (const key of [...repairedKeys, ...vanished]) {
+    const obsoleteKeys = isNewProcess || event.kind === 'component.ended' ? processKeys(event.name) : [];
+    for (const key of [...repairedKeys, ...obsoleteKeys]) {
       for (const condition of this.find(key)) condition.closedBy = event;
       this.#openConditions.delete(key.join());
     }
@@ -191,5 +191,5 @@ export class ConditionLedger {
 }
 
 export function keysOpenedBy(event: Event): ConditionKey[] {
-  return event.endsHere === true ? [] : (table[event.kind]?.opens ?? []).flatMap((keysOf) => keysOf(event));
+  return event.endsHere === true ? [] : (conditionsByEvent[event.kind]?.opens ?? []).flatMap((keysOf) => keysOf(event));
 }

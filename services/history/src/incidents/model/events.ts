@@ -110,21 +110,21 @@ export function withExactTime(event: Event, timeMs: number): Event {
 }
 
 /** Converts an observation of a component, such as "not responding", to an exit at the same time. */
-export function asExit(sighting: Event, machine = sighting.machine): Event {
-  const { instance, name, timeMs, earliestMs, latestMs, causes, inferred, arrival } = sighting;
+export function asExit(observation: Event, machine = observation.machine): Event {
+  const { instance, name, timeMs, earliestMs, latestMs, causes, inferred, arrival } = observation;
   const fields = { instance, timeMs, earliestMs, latestMs, causes, inferred, machine };
   return createEvent({ kind: 'component.ended', subject: `component/${name}`, ...fields }, arrival);
 }
 
 /** Converts stored records to events, sorted by time and without duplicates. */
 export function readEvents(records: readonly StepRecord[]): Event[] {
-  const seenMs = new Map<string, number>();
+  const lastSeenAtMs = new Map<string, number>();
   const isDuplicate = (record: StepRecord) => {
     const duplicateKey = duplicateKeyOf(record);
     if (duplicateKey === undefined) return false;
     const identity = JSON.stringify([record.kind, record.subject, duplicateKey.detail]);
-    const previousAtMs = seenMs.get(identity);
-    seenMs.set(identity, record.timeMs);
+    const previousAtMs = lastSeenAtMs.get(identity);
+    lastSeenAtMs.set(identity, record.timeMs);
     return previousAtMs !== undefined && Math.abs(record.timeMs - previousAtMs) < duplicateKey.windowMs;
   };
   return sortByTime(

@@ -10,7 +10,7 @@ export function fallbackCause(kind: StepCause['kind'], subject: Subject, withinM
 }
 
 /** Returns references to the commands and faults that may have killed or paused a process. */
-export function signalsTo(name: string): StepCause[] {
+export function signalCausesOf(name: string): StepCause[] {
   return [
     fallbackCause('command.given', `component/${name}`, timingErrorMs),
     fallbackCause('fault.injected', `process/${name}`, timingErrorMs),

@@ -1,7 +1,7 @@
 import { createEvent, type Event, is } from './events.js';
 import { type Disturbance, type Failure, downtimeOf } from './failures.js';
 import { type Membership, collectPerMembership } from './membership.js';
-import { covers, mergeSpans, overlap, type Span, sharedBy } from './spans.js';
+import { covers, mergeSpans, overlap, type Span, intersectSpans } from './spans.js';
 import { sampleGapMs, timingErrorMs } from './tolerances.js';
 
 interface QuorumInput {
@@ -21,12 +21,12 @@ export function deriveQuorumEvents({ events, failures, memberships, writeOutages
     failures
       .filter(({ component }) => component === member)
       .flatMap((failure) => nonVotingPeriods(failure, raftActivity));
-  const spans = collectPerMembership(memberships, (members) =>
-    sharedBy(members.map(nonVotingPeriodsOf), Math.ceil(members.length / 2)),
+  const noQuorumSpans = collectPerMembership(memberships, (members) =>
+    intersectSpans(members.map(nonVotingPeriodsOf), Math.ceil(members.length / 2)),
   );
   const quorumFields = { instance: 'the store', subject: 'store/majority', inferred: true } as const;
   const toReference = ({ kind, subject }: Event) => ({ kind, subject });
-  return mergeSpans(spans).flatMap((span) => {
+  return mergeSpans(noQuorumSpans).flatMap((span) => {
     const outage = writeOutages.findLast((candidate) => overlap(candidate, span));
     // If writes succeeded for a part of the time, etcd still had a quorum, and only history-0 could not reach
     // the members.
@@ -54,9 +54,9 @@ function nonVotingPeriods(
   raftActivity: readonly Event[],
 ): (Disturbance & Pick<Failure, 'end'>)[] {
   const { component, mode, onset, toMs } = failure;
-  const unresponsive = { fromMs: onset.untilMs ?? onset.timeMs + sampleGapMs, toMs };
+  const unresponsiveSpan = { fromMs: onset.untilMs ?? onset.timeMs + sampleGapMs, toMs };
   const firstActivity = raftActivity.find(
-    ({ instance, timeMs }) => instance === component && covers(unresponsive, timeMs),
+    ({ instance, timeMs }) => instance === component && covers(unresponsiveSpan, timeMs),
   );
   if (mode === 'unresponsive' && firstActivity !== undefined && firstActivity.timeMs < toMs) {
     return [{ onset, fromMs: onset.timeMs, toMs: firstActivity.timeMs }];

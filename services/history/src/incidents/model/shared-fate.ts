@@ -9,16 +9,16 @@ import { timingErrorMs } from './tolerances.js';
  * whole cluster went down.
  */
 
-function withCommonCause(whole: Event, failure: Event): Event {
-  return { ...failure, causes: [...failure.causes, fallbackCause(whole.kind, whole.subject)] };
+function withCommonCause(commonCause: Event, failure: Event): Event {
+  return { ...failure, causes: [...failure.causes, fallbackCause(commonCause.kind, commonCause.subject)] };
 }
 
 /** Makes each crash of the whole cluster the cause of the stops and exits around it. */
-export function withClusterCrashes(events: readonly Event[]): readonly Event[] {
-  return events.filter((event) => is(event, 'cluster.ended')).reduce(withClusterCrash, events);
+export function linkClusterCrashes(events: readonly Event[]): readonly Event[] {
+  return events.filter((event) => is(event, 'cluster.ended')).reduce(linkClusterCrash, events);
 }
 
-function withClusterCrash(events: readonly Event[], crash: Event): Event[] {
+function linkClusterCrash(events: readonly Event[], crash: Event): Event[] {
   const period = { fromMs: crash.earliestMs, toMs: crash.untilMs ?? crash.timeMs };
   // If a component does not come back after the crash, history-0 reports it as unresponsive as of history-0's
   // start time.
@@ -39,7 +39,7 @@ function withClusterCrash(events: readonly Event[], crash: Event): Event[] {
 }
 
 /** Adds an event for each Compose machine that is known to be down, or whose components all fail together. */
-export function withMachineFailures(events: readonly Event[], components: readonly string[]): Event[] {
+export function addMachineFailures(events: readonly Event[], components: readonly string[]): Event[] {
   const failures = events.filter(
     (event) =>
       is(event, 'component.ended', 'component.silent') &&
@@ -64,7 +64,7 @@ export function withMachineFailures(events: readonly Event[], components: readon
     const hasOtherCause =
       actions.some(hitsMachine) || failures.some((event) => isNear(event) && isComponentKind(event.name, 'history'));
     if (!isMachineKnownDown && (!haveAllFailed || hasOtherCause)) continue;
-    const whole = createEvent({
+    const commonCause = createEvent({
       kind: machineFailures.some(isExit) ? 'machine.ended' : 'machine.silent',
       instance: machine,
       subject: `machine/${machine}`,
@@ -72,9 +72,9 @@ export function withMachineFailures(events: readonly Event[], components: readon
       inferred: isMachineKnownDown ? undefined : true,
     });
     for (const failure of machineFailures) {
-      const hasExited = is(whole, 'machine.ended') && failure.untilMs === undefined;
-      const linkedFailure = withCommonCause(whole, hasExited ? asExit(withExactTime(failure, whole.timeMs)) : failure);
-      replacements.set(failure, failure === firstFailure ? [whole, linkedFailure] : [linkedFailure]);
+      const hasExited = is(commonCause, 'machine.ended') && failure.untilMs === undefined;
+      const linkedFailure = withCommonCause(commonCause, hasExited ? asExit(withExactTime(failure, commonCause.timeMs)) : failure);
+      replacements.set(failure, failure === firstFailure ? [commonCause, linkedFailure] : [linkedFailure]);
     }
   }
   return sortByTime(events.flatMap((event) => replacements.get(event) ?? event));

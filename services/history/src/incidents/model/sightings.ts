@@ -9,10 +9,10 @@ import {
   isPauseCommand,
   withExactTime,
 } from './events.js';
-import { fallbackCause, signalsTo } from './guesses.js';
+import { fallbackCause, signalCausesOf } from './guesses.js';
 import { Multimap } from './multimap.js';
 import { isComponentKind, nameOf } from './names.js';
-import { covers, type Span, widened } from './spans.js';
+import { covers, type Span, widenSpan } from './spans.js';
 import { clockErrorMs, sampleGapMs, simultaneousMs, timingErrorMs } from './tolerances.js';
 
 /**
@@ -49,7 +49,7 @@ const rangeOf = ({ earliestMs, latestMs }: Event): Span => ({ fromMs: earliestMs
 /** Merges the events of one component by comparing each event with the last accepted event. */
 function mergeComponentEvents(componentEvents: readonly Event[], witnesses: readonly Event[]): Event[] {
   const acceptedEvents: Event[] = [];
-  for (const event of withSelfReportedPauses(componentEvents)) {
+  for (const event of applySelfReportedPauses(componentEvents)) {
     const lastAccepted = acceptedEvents.at(-1);
     if (is(event, 'component.silent')) {
       const isRepeat = lastAccepted !== undefined && (is(lastAccepted, 'component.silent') || isExit(lastAccepted));
@@ -67,7 +67,7 @@ function mergeComponentEvents(componentEvents: readonly Event[], witnesses: read
 }
 
 /** A process that resumes reports its own pause, which replaces what history-0 saw from outside. */
-function withSelfReportedPauses(componentEvents: readonly Event[]): Event[] {
+function applySelfReportedPauses(componentEvents: readonly Event[]): Event[] {
   const pauses = componentEvents.flatMap((event) =>
     is(event, 'component.stalled') ? { fromMs: event.earliestMs, toMs: event.untilMs ?? event.timeMs } : [],
   );
@@ -86,7 +86,7 @@ function toPauseEvents(stall: Extract<Event, { kind: 'component.silent' | 'compo
   const { instance, subject, arrival, untilMs = stall.timeMs } = stall;
   const causes = [fallbackCause('command.mended', subject, timingErrorMs), fallbackCause('component.silent', subject)];
   return [
-    { ...stall, kind: 'component.silent', causes: signalsTo(instance), inferred: true },
+    { ...stall, kind: 'component.silent', causes: signalCausesOf(instance), inferred: true },
     createEvent({ kind: 'component.answering', instance, subject, timeMs: untilMs, causes }, arrival),
   ];
 }
@@ -101,24 +101,24 @@ function revealsExit(lastAccepted: Event, nextEvent: Event, witnesses: readonly 
   return !witnesses.some((witness) => is(witness, 'command.given') && covers(gap, witness.timeMs));
 }
 
-function refineUnresponsiveTime(unresponsive: Event, witnesses: readonly Event[]): Event {
-  const range = { fromMs: unresponsive.earliestMs - simultaneousMs, toMs: unresponsive.latestMs };
+function refineUnresponsiveTime(silentEvent: Event, witnesses: readonly Event[]): Event {
+  const range = { fromMs: silentEvent.earliestMs - simultaneousMs, toMs: silentEvent.latestMs };
   const nearbyWitnesses = witnesses.filter(({ timeMs }) => covers(range, timeMs));
   const action = nearbyWitnesses.find(isPauseCommand) ?? nearbyWitnesses.find(({ includesPods }) => includesPods === true);
-  if (action !== undefined) return withExactTime(unresponsive, action.timeMs);
-  const earliestMs = Math.max(unresponsive.earliestMs, nearbyWitnesses.findLast(provesContact)?.timeMs ?? 0);
+  if (action !== undefined) return withExactTime(silentEvent, action.timeMs);
+  const earliestMs = Math.max(silentEvent.earliestMs, nearbyWitnesses.findLast(provesContact)?.timeMs ?? 0);
   const suspicion = nearbyWitnesses.find((witness) => suspectsFailure(witness) && witness.timeMs >= earliestMs);
-  const latestMs = suspicion?.timeMs ?? unresponsive.latestMs;
+  const latestMs = suspicion?.timeMs ?? silentEvent.latestMs;
   const middleMs = (earliestMs + latestMs) / 2;
   // history-0 reports the latest possible time, which keeps consecutive failures apart. For the load balancer
   // and DNS, nothing else measures the outage, so use the middle of the possible range, which halves the
   // maximum error.
   const isOnlyEvidence =
-    isComponentKind(unresponsive.name, 'load-balancer', 'dns') &&
+    isComponentKind(silentEvent.name, 'load-balancer', 'dns') &&
     nearbyWitnesses.length === 0 &&
-    unresponsive.untilMs === undefined;
-  const timeMs = isOnlyEvidence ? middleMs : Math.min(latestMs, Math.max(unresponsive.timeMs, middleMs));
-  return { ...unresponsive, earliestMs, timeMs, latestMs };
+    silentEvent.untilMs === undefined;
+  const timeMs = isOnlyEvidence ? middleMs : Math.min(latestMs, Math.max(silentEvent.timeMs, middleMs));
+  return { ...silentEvent, earliestMs, timeMs, latestMs };
 }
 
 /**
@@ -156,11 +156,11 @@ export function refineTimesByRequests(
   outages: readonly (Span & { readonly earliestMs: number })[],
 ): Event[] {
   // One failure suffices to begin an outage, so each outage is used for at most one failure.
-  const unused = new Set(outages);
+  const unusedOutages = new Set(outages);
   const refineTime = (event: Event): Event => {
     if (!is(event, 'component.silent') || !isComponentKind(event.name, 'etcd-raft', 'apiserver')) return event;
-    const outage = outages.find(({ fromMs }) => covers(widened(rangeOf(event), 0, clockErrorMs), fromMs));
-    if (outage === undefined || !unused.delete(outage)) return event;
+    const outage = outages.find(({ fromMs }) => covers(widenSpan(rangeOf(event), 0, clockErrorMs), fromMs));
+    if (outage === undefined || !unusedOutages.delete(outage)) return event;
     return { ...event, timeMs: Math.max(outage.earliestMs, Math.min(event.timeMs, outage.fromMs)) };
   };
   return sortByTime(events.map(refineTime));

@@ -21,7 +21,7 @@ export function mergeSpans(spans: readonly Span[], gapMs = 0): Span[] {
 }
 
 /** Returns the periods that at least `count` of the lists cover. */
-export function sharedBy(lists: readonly (readonly Span[])[], count = lists.length): Span[] {
+export function intersectSpans(lists: readonly (readonly Span[])[], count = lists.length): Span[] {
   const boundaries = lists
     .flatMap((list) => mergeSpans(list))
     .flatMap(({ fromMs, toMs }) => [[fromMs, 1] as const, [toMs, -1] as const])
@@ -46,7 +46,7 @@ export function intervalOf({ fromMs, toMs }: Span): Interval {
 
 export const forever = Number.POSITIVE_INFINITY;
 
-export function widened({ fromMs, toMs }: Span, beforeMs: number, afterMs = beforeMs): Span {
+export function widenSpan({ fromMs, toMs }: Span, beforeMs: number, afterMs = beforeMs): Span {
   return { fromMs: fromMs - beforeMs, toMs: toMs + afterMs };
 }
 
@@ -63,10 +63,10 @@ export function clipSpans<Part extends Span>(spans: readonly Part[], period: Spa
 
 /** Returns the parts of the spans that no hole covers. */
 export function without(spans: readonly Span[], holes: readonly Span[]): Span[] {
-  const sorted = mergeSpans(holes);
-  const gaps = [...sorted, { fromMs: forever }].map(({ fromMs }, index) => ({
-    fromMs: sorted[index - 1]?.toMs ?? 0,
+  const sortedHoles = mergeSpans(holes);
+  const gaps = [...sortedHoles, { fromMs: forever }].map(({ fromMs }, index) => ({
+    fromMs: sortedHoles[index - 1]?.toMs ?? 0,
     toMs: fromMs,
   }));
-  return sharedBy([spans, gaps.filter(({ fromMs, toMs }) => fromMs < toMs)]);
+  return intersectSpans([spans, gaps.filter(({ fromMs, toMs }) => fromMs < toMs)]);
 }

@@ -88,14 +88,14 @@ export function remediesOf(
     ];
   });
   if (!isStale && downComponents.length > 0 && namesOf('faultActive').length === 0)
-    remedies.unshift(...startAdvice(graph, downComponents, evidence.isCompose));
+    remedies.unshift(...suggestStartCommands(graph, downComponents, evidence.isCompose));
   // Each command ends its own line, so that it can be copied.
   remedies.unshift(...diagnosedFailures.flatMap(({ openedBy }) => openedBy.wording?.remedy?.split('. ') ?? []));
   if (isStale) remedies.unshift('history-0 needs disk space. To see the current state, run: kubelab status');
   return [...new Set(remedies)].slice(0, sentencesMax);
 }
 
-function startAdvice(graph: IncidentGraph, downComponents: readonly string[], isCompose: boolean): string[] {
+function suggestStartCommands(graph: IncidentGraph, downComponents: readonly string[], isCompose: boolean): string[] {
   const targetNames = [...new Set(downComponents.map((name) => (graph.has('machine.ended') && machineNameOf(name)) || name))];
   const isWholeNode =
     graph.has('machine.ended', 'cluster.ended') ||
@@ -164,10 +164,10 @@ function lateRecoveryNotes({ conditions, startMs }: IncidentGraph, recoveredAtMs
  */
 function splitVoteNotes(graph: IncidentGraph): string[] {
   const termOf = ({ name }: Event) => Number.parseInt(name, 10);
-  const won = graph.events('raft.elected').map(termOf);
+  const wonTerms = graph.events('raft.elected').map(termOf);
   return [...Multimap.of(graph.events('raft.campaign'), (event) => [termOf(event)])]
     .filter(
-      ([term, campaigns]) => campaigns.length > 1 && !won.includes(term) && won.some((later) => later > term),
+      ([term, campaigns]) => campaigns.length > 1 && !wonTerms.includes(term) && wonTerms.some((later) => later > term),
     )
     .map(
       ([term, campaigns]) =>

@@ -7,7 +7,7 @@ import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { lengthOf, mergeSpans, overlap } from '../model/spans.js';
 import { simultaneousMs } from '../model/tolerances.js';
-import { type ImpactLine, unattributed } from './impact-lines.js';
+import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
 
 const subject = 'the API';
@@ -19,11 +19,11 @@ export function describeApiImpact(assessment: Assessment, model: ClusterModel): 
   const { graph, api, observed } = assessment;
   const { nowMs } = model.evidence;
   if (api.writes.length > 0) return describeOutage(assessment, model);
-  const servers = serverStallText(assessment, model);
-  if (servers !== undefined) return { subject, severity: 'degraded', text: servers };
+  const serverStalls = serverStallText(assessment, model);
+  if (serverStalls !== undefined) return { subject, severity: 'degraded', text: serverStalls };
   const downSpans = mergeSpans(spansIn(observed.api, 'down'));
   if (downSpans.length > 0) {
-    const text = unattributed(`API writes stalled for ${durationText(downSpans, nowMs)}`);
+    const text = markUnattributed(`API writes stalled for ${durationText(downSpans, nowMs)}`);
     return { subject, severity: 'unattributed', lengthMs: lengthOf(downSpans, nowMs), text };
   }
   if (spansIn(observed.api, 'not-observed').length > 0) {
@@ -45,21 +45,21 @@ export function apiCaveats(assessment: Assessment, model: ClusterModel): string[
   const { api } = assessment;
   const hasStalled = api.writes.length > 0;
   const thresholdMs = hasStalled ? lengthOf(api.writes, model.evidence.nowMs) + simultaneousMs : 0;
-  const servers = hasStalled ? serverStallText(assessment, model, thresholdMs) : undefined;
-  const slow = Multimap.of(isProlonged(api, model) ? [] : api.slow, ({ request }) => [request]);
-  const slowRequestTexts = [...slow].flatMap(([request, spans]) => {
+  const serverStalls = hasStalled ? serverStallText(assessment, model, thresholdMs) : undefined;
+  const slowByKind = Multimap.of(isProlonged(api, model) ? [] : api.slow, ({ request }) => [request]);
+  const slowRequestTexts = [...slowByKind].flatMap(([request, spans]) => {
     const slowestMs = Math.max(...spans.map(({ fromMs, toMs }) => toMs - fromMs));
     return slowestMs > thresholdMs ? `The slowest API ${request} request took ${spanText(slowestMs)}` : [];
   });
-  return servers === undefined ? slowRequestTexts : [servers, ...slowRequestTexts];
+  return serverStalls === undefined ? slowRequestTexts : [serverStalls, ...slowRequestTexts];
 }
 
 /** Returns the stalls of single apiservers that clearly outlast those of the whole API. */
 export function notableServerStalls({ api }: Assessment, model: ClusterModel): ApiImpact['byServer'] {
   const { nowMs } = model.evidence;
   return api.byServer.filter((span) => {
-    const shared = model.api.writes.filter((outage) => overlap(outage, span));
-    return lengthOf([span], nowMs) > lengthOf(shared, nowMs) + (shared.length === 0 ? 0 : simultaneousMs);
+    const apiWideOutages = model.api.writes.filter((outage) => overlap(outage, span));
+    return lengthOf([span], nowMs) > lengthOf(apiWideOutages, nowMs) + (apiWideOutages.length === 0 ? 0 : simultaneousMs);
   });
 }
 

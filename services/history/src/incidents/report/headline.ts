@@ -75,7 +75,7 @@ function withFailedRestarts(graph: IncidentGraph, { title, failure }: Headline):
   const titles = [...new Set(failedRestarts.flatMap(({ wording }) => wording?.title ?? []))];
   const reasons = listText(titles.filter((reason) => reason !== title));
   if (reasons === '') return { title, failure };
-  const haveAllRestartsFailed = graph.components().every((victim) => failedRestarts.some(({ name }) => name === victim));
+  const haveAllRestartsFailed = graph.components().every((failedName) => failedRestarts.some(({ name }) => name === failedName));
   return {
     title: haveAllRestartsFailed ? listText(titles) : `${title}, and ${reasons}`,
     failure: `${failure} The restart failed, because ${reasons}.`,
@@ -83,12 +83,12 @@ function withFailedRestarts(graph: IncidentGraph, { title, failure }: Headline):
 }
 
 function describeOverload(shortages: readonly Event[]): Headline {
-  const throttled = shortages.flatMap(({ instance, cpuLimit }) =>
+  const throttlingTexts = shortages.flatMap(({ instance, cpuLimit }) =>
     cpuLimit === undefined
       ? []
       : `${instance} was throttled by a container CPU limit of ${pluralize(cpuLimit, 'CPU')}`,
   );
-  const title = listText([...new Set(throttled)]) || 'the machine was short of CPU time';
+  const title = listText([...new Set(throttlingTexts)]) || 'the machine was short of CPU time';
   return { title, failure: `Components responded too late, probably because ${title}` };
 }
 
@@ -114,37 +114,37 @@ function describeRoot(graph: IncidentGraph): Headline {
   }
   const title = isAbout(root, 'machine')
     ? `${root.name} ${verb}, with ${root.name.replace('machine', 'node')} and its pods`
-    : victimsText(graph);
+    : describeFailures(graph);
   const isUnexplained =
     is(root, 'component.silent', 'machine.silent') &&
     graph.events('component.silent').every(({ untilMs }) => untilMs === undefined);
   const caveat = isUnexplained ? ' (disconnected, paused or dead: the reason is unknown)' : '';
-  return { title, failure: `${singleVictimText(graph, verb) ?? title}${caveat}` };
+  return { title, failure: `${describeSingleFailure(graph, verb) ?? title}${caveat}` };
 }
 
 function verbOf(event: Event): string | undefined {
   return is(event, 'command.given') ? commandVerbs[event.name] : failureVerbs[event.kind];
 }
 
-const victimsOf = (event: Event) => (is(event, 'command.given') ? event.targets : [event.name]);
+const failedNamesOf = (event: Event) => (is(event, 'command.given') ? event.targets : [event.name]);
 
-function wasMissed(graph: IncidentGraph, kind: StepKind, name: string): boolean {
+function wasReportedLost(graph: IncidentGraph, kind: StepKind, name: string): boolean {
   return graph.events(kind).some(({ causes }) => causes[0]?.subject === `component/${name}`);
 }
 
 /** Simultaneous failures may be of different kinds: `a went down, and b stopped responding`. */
-function victimsText(graph: IncidentGraph): string {
+function describeFailures(graph: IncidentGraph): string {
   const { root, roots } = graph;
   const labelOf = (name: string) => {
     if (isAbout(root, 'container')) return `pod ${name}`;
-    if (wasMissed(graph, 'raft.leaderLost', name)) return `${name} (the leader)`;
-    return wasMissed(graph, 'lease.holderLost', name) ? `${name} (the active one)` : name;
+    if (wasReportedLost(graph, 'raft.leaderLost', name)) return `${name} (the leader)`;
+    return wasReportedLost(graph, 'lease.holderLost', name) ? `${name} (the active one)` : name;
   };
   const failures = [root, ...roots].filter((event) => verbOf(event) !== undefined);
   const byVerb = Multimap.of(failures, (event) => [verbOf(isAbout(root, 'component') ? event : root)]);
   const clauses = [...byVerb].map(([verb, events]) => {
     // List nodes first, because users recognize a machine by its node name.
-    const names = [...new Set(events.flatMap(victimsOf))].sort(
+    const names = [...new Set(events.flatMap(failedNamesOf))].sort(
       (a, b) => Number(isComponentKind(b, 'kubelet')) - Number(isComponentKind(a, 'kubelet')),
     );
     const auxiliary = names.length > 1 ? 'were ' : 'was ';
@@ -153,19 +153,19 @@ function victimsText(graph: IncidentGraph): string {
   return clauses.join(', and ');
 }
 
-function singleVictimText(graph: IncidentGraph, verb: string): string | undefined {
+function describeSingleFailure(graph: IncidentGraph, verb: string): string | undefined {
   const { root, roots } = graph;
-  const victims = [...new Set([root, ...roots].flatMap(victimsOf))];
-  const nodes = victims.filter((victim) => isComponentKind(victim, 'kubelet'));
+  const failedNames = [...new Set([root, ...roots].flatMap(failedNamesOf))];
+  const nodes = failedNames.filter((failedName) => isComponentKind(failedName, 'kubelet'));
   if (root.includesPods && nodes.length === 1) return `The whole node ${nodes[0]} was ${verb}, with its pods`;
-  const [name] = victims;
+  const [name] = failedNames;
   const kind = name && componentKindOf(name);
-  if (name === undefined || kind === undefined || victims.length > 1) return undefined;
+  if (name === undefined || kind === undefined || failedNames.length > 1) return undefined;
   let description = componentDescriptions[kind];
-  if (wasMissed(graph, 'raft.leaderLost', name)) description = 'The etcd leader';
-  if (wasMissed(graph, 'lease.holderLost', name)) description = `The active ${kind}`;
-  const who = description === undefined ? name : `${description}, ${name},`;
+  if (wasReportedLost(graph, 'raft.leaderLost', name)) description = 'The etcd leader';
+  if (wasReportedLost(graph, 'lease.holderLost', name)) description = `The active ${kind}`;
+  const subjectText = description === undefined ? name : `${description}, ${name},`;
   if (root.untilMs !== undefined)
-    return `${who} was paused or blocked for about ${spanText(root.untilMs - root.timeMs)}`;
-  return `${who} ${is(root, 'command.given') ? 'was ' : ''}${verb}`;
+    return `${subjectText} was paused or blocked for about ${spanText(root.untilMs - root.timeMs)}`;
+  return `${subjectText} ${is(root, 'command.given') ? 'was ' : ''}${verb}`;
 }

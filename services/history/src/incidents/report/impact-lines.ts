@@ -25,15 +25,15 @@ export interface ImpactLine {
   readonly text: string;
 }
 
-export const unattributed = (outage: string): string => `${outage} (not attributed to this incident)`;
+export const markUnattributed = (outage: string): string => `${outage} (not attributed to this incident)`;
 
-export function worstFirst(lines: readonly ImpactLine[]): string[] {
+export function formatBySeverity(lines: readonly ImpactLine[]): string[] {
   const bySeverity = Multimap.of(lines, ({ severity }) => [severity]);
   return severities.flatMap(({ name, linesMax, overflowPrefix }) => {
-    const sorted = bySeverity.list(name).toSorted((a, b) => (b.lengthMs ?? 0) - (a.lengthMs ?? 0));
-    const texts = sorted.map(({ text }) => text);
-    if (sorted.length <= linesMax + 1) return texts;
-    const overflowSubjects = sorted.slice(linesMax).map(({ subject }) => subject);
+    const sortedLines = bySeverity.list(name).toSorted((a, b) => (b.lengthMs ?? 0) - (a.lengthMs ?? 0));
+    const texts = sortedLines.map(({ text }) => text);
+    if (sortedLines.length <= linesMax + 1) return texts;
+    const overflowSubjects = sortedLines.slice(linesMax).map(({ subject }) => subject);
     return [...texts.slice(0, linesMax), `${overflowPrefix}: ${listText(overflowSubjects)}`];
   });
 }

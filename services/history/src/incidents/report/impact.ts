@@ -6,7 +6,7 @@ import { Multimap } from '../model/multimap.js';
 import { isComponentKind } from '../model/names.js';
 import { lengthOf, mergeSpans, type Span } from '../model/spans.js';
 import { apiCaveats, describeApiImpact } from './api-line.js';
-import { type ImpactLine, worstFirst } from './impact-lines.js';
+import { type ImpactLine, formatBySeverity } from './impact-lines.js';
 import { durationText, listText } from './phrases.js';
 import { serviceCaveats, serviceLines } from './service-lines.js';
 
@@ -43,16 +43,16 @@ export function describeImpact(
   model: ClusterModel,
 ): Pick<Effect, 'impact' | 'caveats' | 'noticed'> {
   const { nowMs } = model.evidence;
-  const sentence = (text: string) => `${text}.`;
+  const toSentence = (text: string) => `${text}.`;
   const apiImpactLine = describeApiImpact(assessment, model);
-  const impact = worstFirst([
+  const impact = formatBySeverity([
     ...componentOutageLines(assessment, model),
     // Do not say that the API stayed up if a scenario's check failed, because the check may have been an API
     // request.
     ...(apiImpactLine.severity === 'up' && assessment.failedChecks.length > 0 ? [] : [apiImpactLine]),
     ...serviceLines(assessment, nowMs),
     ...symptomLines(assessment, nowMs),
-  ]).map(sentence);
+  ]).map(toSentence);
   const caveats = [
     ...(assessment.graph.omission?.hidesImpact
       ? ['Durations and counts are lower bounds, because they omit the middle of this long crash loop']
@@ -61,7 +61,7 @@ export function describeImpact(
     ...lostConnectionCaveats(assessment, model),
     ...apiCaveats(assessment, model),
     ...serviceCaveats(assessment, nowMs),
-  ].map(sentence);
+  ].map(toSentence);
   return { impact, caveats, noticed: [...impact, ...caveats].join(' ') };
 }
 
@@ -82,8 +82,8 @@ function componentOutageLines(
   const { nowMs, isProxyInKernel } = evidence;
   // After a stop of the whole cluster, a component is listed only if it came back later than the pods.
   const outageEndTimesMs = services.flatMap(({ down }) => down.at(-1)?.toMs ?? []);
-  const servingMs = outageEndTimesMs.length === 0 ? 0 : Math.min(...outageEndTimesMs);
-  const isNotable = ({ toMs }: Span) => !graph.has('cluster.ended') || toMs > servingMs;
+  const firstServedAtMs = outageEndTimesMs.length === 0 ? 0 : Math.min(...outageEndTimesMs);
+  const isNotable = ({ toMs }: Span) => !graph.has('cluster.ended') || toMs > firstServedAtMs;
   const byKind = Multimap.of(totalFailures.filter(isNotable), ({ componentKind }) => [componentKind]);
   const componentLines = [...byKind].flatMap(([kind, spans]) => {
     const line = isProxyInKernel && kind === 'kube-proxy' ? undefined : totalFailureLines[kind];

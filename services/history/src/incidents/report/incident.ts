@@ -31,8 +31,8 @@ export function buildReport(assessment: Assessment, model: ClusterModel): Report
   const { title, failure } = headlineOf(assessment);
   const steps = buildTimelineSteps(assessment);
   const stepCount = graph.links.size + (graph.omission?.stepCount ?? 0);
-  const takeoverMs = progress.recovery && Math.max(graph.startMs, progress.recovery.timeMs);
-  const recoveredMs = servedMs ?? (state === 'ongoing' ? undefined : takeoverMs);
+  const failoverAtMs = progress.recovery && Math.max(graph.startMs, progress.recovery.timeMs);
+  const recoveredMs = servedMs ?? (state === 'ongoing' ? undefined : failoverAtMs);
   return {
     title,
     subjects: subjectsOf(graph),

@@ -13,8 +13,8 @@ export function listText(names: readonly string[]): string {
 }
 
 export function durationText(spans: readonly Span[], nowMs: number): string {
-  const total = spans.length > 1 ? ' in total' : '';
-  return `${spanText(lengthOf(spans, nowMs))}${total}${spans.some(({ toMs }) => toMs > nowMs) ? ' so far' : ''}`;
+  const totalSuffix = spans.length > 1 ? ' in total' : '';
+  return `${spanText(lengthOf(spans, nowMs))}${totalSuffix}${spans.some(({ toMs }) => toMs > nowMs) ? ' so far' : ''}`;
 }
 
 /** Returns `Service web` or `Services web and shop/db`. */

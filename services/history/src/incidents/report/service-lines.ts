@@ -8,9 +8,9 @@ import type { Assessment, ObservedService } from '../inference/assessment.js';
 import type { ServiceImpact } from '../inference/service-impact.js';
 import { isAbout } from '../model/events.js';
 import { nameOf } from '../model/names.js';
-import { lengthOf, sharedBy } from '../model/spans.js';
+import { lengthOf, intersectSpans } from '../model/spans.js';
 import { sampleGapMs, simultaneousMs } from '../model/tolerances.js';
-import { type ImpactLine, unattributed } from './impact-lines.js';
+import { type ImpactLine, markUnattributed } from './impact-lines.js';
 import { durationText, listText, servicesText } from './phrases.js';
 
 const upperBoundsMax = 3;
@@ -88,21 +88,21 @@ function findingsText({ noPod, failures, failed, succeeded }: ServiceImpact): st
 
 function describeOutage(impact: ServiceImpact, nowMs: number): ImpactLine {
   const { measured, down } = impact;
-  const ports = measured.ports.filter((port) => sharedBy([spansIn(port, 'down'), down]).length > 0);
+  const ports = measured.ports.filter((port) => intersectSpans([spansIn(port, 'down'), down]).length > 0);
   const portNames = ports.length < measured.ports.length ? ports.flatMap(({ port }) => port ?? []) : [];
   const subject = `${servicesText([measured.service])}${portNames.length > 0 ? ` (port ${listText(portNames)})` : ''}`;
   const findings = findingsText(impact);
   const lengthMs = lengthOf(down, nowMs);
   if (lengthMs < 1)
     return { subject, severity: 'degraded', text: `${subject} had a brief failure: ${findings}` };
-  const partialSpans = sharedBy([ports.flatMap(({ spans }) => spans.filter(({ isPartial }) => isPartial)), down]);
-  const totalMs = lengthMs - lengthOf(partialSpans, nowMs);
+  const partialSpans = intersectSpans([ports.flatMap(({ spans }) => spans.filter(({ isPartial }) => isPartial)), down]);
+  const fullyDownMs = lengthMs - lengthOf(partialSpans, nowMs);
   // Samples at the edges of an outage contain successes too.
-  const isDegraded = lengthMs - totalMs > Math.min(2 * sampleGapMs, totalMs);
+  const isDegraded = lengthMs - fullyDownMs > Math.min(2 * sampleGapMs, fullyDownMs);
   const duration = durationText(down, nowMs);
-  if (isDegraded && totalMs > sampleGapMs) {
-    const text = `${subject} was degraded for ${duration}, and down for ${spanText(totalMs)} of that time: ${findings}`;
-    return { subject, severity: 'down', lengthMs: totalMs, text };
+  if (isDegraded && fullyDownMs > sampleGapMs) {
+    const text = `${subject} was degraded for ${duration}, and down for ${spanText(fullyDownMs)} of that time: ${findings}`;
+    return { subject, severity: 'down', lengthMs: fullyDownMs, text };
   }
   const severity = isDegraded ? 'degraded' : 'down';
   return { subject, severity, lengthMs, text: `${subject} was ${severity} for ${duration}: ${findings}` };
@@ -128,7 +128,7 @@ function describeUnattributed(
   const subject = servicesText([service]);
   const outage = `${subject} had ${hasNoEndpoints ? 'no ready pod' : 'failed requests'} for ${durationText(outages, nowMs)}`;
   return [
-    { subject, severity: 'unattributed', lengthMs: lengthOf(outages, nowMs), text: unattributed(outage) },
+    { subject, severity: 'unattributed', lengthMs: lengthOf(outages, nowMs), text: markUnattributed(outage) },
   ];
 }
 
@@ -179,10 +179,10 @@ function isKnownUp(
 export function serviceCaveats(assessment: Assessment, nowMs: number): string[] {
   const { services, observed, failedChecks } = assessment;
   const userServices = observed.services.filter(({ service }) => !(service in builtInNames));
-  const unharmed = userServices.filter(({ outages }) => outages.length === 0);
-  const idleServices = unharmed.flatMap(({ service, hasTraffic }) => (hasTraffic ? [] : service));
+  const unaffectedServices = userServices.filter(({ outages }) => outages.length === 0);
+  const idleServices = unaffectedServices.flatMap(({ service, hasTraffic }) => (hasTraffic ? [] : service));
   const retryCount = observed.services.reduce((sum, service) => sum + service.retried, 0);
-  const upperBounds = services
+  const upperBoundTexts = services
     .filter(({ possiblyDown }) => lengthOf(possiblyDown, nowMs) >= 2 * simultaneousMs)
     .slice(0, upperBoundsMax)
     .map(({ measured, down, possiblyDown }) => {
@@ -190,11 +190,11 @@ export function serviceCaveats(assessment: Assessment, nowMs: number): string[] 
       return `${servicesText([measured.service])} may have been down for up to ${longest}, counted from its last successful readiness probe`;
     });
   return [
-    ...upperBounds,
+    ...upperBoundTexts,
     retryCount > 0 && `kube-proxy retried ${pluralize(retryCount, 'connection')} that Kubernetes would have failed`,
     idleServices.length > 0 && `No traffic to ${servicesText(idleServices)} was observed`,
     userServices.length + services.length + failedChecks.length === 0 && 'No Service traffic was observed',
-    unharmed.some(({ hasTraffic }) => hasTraffic) &&
+    unaffectedServices.some(({ hasTraffic }) => hasTraffic) &&
       'A successful connection does not rule out application errors or slow responses',
   ].filter((text) => text !== false);
 }

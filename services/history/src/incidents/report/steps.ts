@@ -62,16 +62,16 @@ export function buildTimelineSteps({ graph, outcomes }: Assessment): IncidentSte
     if (link !== undefined) mainChain.add(link.cause);
   }
   // Clocks differ, so an effect is shown no earlier than its causes.
-  const shownMs = new Map<Event, number>();
+  const displayTimesMs = new Map<Event, number>();
   for (const [event, links] of graph.links) {
-    shownMs.set(
+    displayTimesMs.set(
       event,
-      Math.max(event.timeMs, ...links.map(({ cause }) => shownMs.get(cause) ?? cause.timeMs)),
+      Math.max(event.timeMs, ...links.map(({ cause }) => displayTimesMs.get(cause) ?? cause.timeMs)),
     );
   }
   const keepsMainChain = graph.omission === undefined && mainChain.size <= stepsMax / 2;
   const stepsPerEnd = Math.floor((stepsMax - (keepsMainChain ? mainChain.size : 0)) / 2);
-  const retainedEvents = [...shownMs]
+  const retainedEvents = [...displayTimesMs]
     .sort(([, a], [, b]) => a - b)
     .filter(
       ([event], index, { length }) =>

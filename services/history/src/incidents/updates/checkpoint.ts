@@ -4,8 +4,8 @@ import type { Evidence } from '../model/evidence.js';
 import { membershipsOf } from '../model/membership.js';
 import { clipSpans, forever, type Span } from '../model/spans.js';
 import { longestTimeoutMs } from '../model/tolerances.js';
-import { withShorterCrashLoops } from './crash-loops.js';
-import { type PastStates, pastStatesOf, shortened, withPastStates } from './past-states.js';
+import { shortenCrashLoops } from './crash-loops.js';
+import { type PastStates, pastStatesOf, limitPastStates, withPastStates } from './past-states.js';
 import {
   type EvidenceItem,
   itemsBefore,
@@ -13,7 +13,7 @@ import {
   type RetainedEvidence,
   selectRetained,
   withoutItems,
-  withRetained,
+  prependRetained,
 } from './retention.js';
 
 /**
@@ -42,7 +42,7 @@ export function emptyCheckpoint(atMs: number): Checkpoint {
  * at the time of the checkpoint.
  */
 export function analyzeFrom({ retainedEvidence, pastStates, atMs }: Checkpoint, recentEvidence: Evidence): Analysis {
-  return analyzeAfter(atMs, withRetained(retainedEvidence, recentEvidence), pastStates);
+  return analyzeAfter(atMs, prependRetained(retainedEvidence, recentEvidence), pastStates);
 }
 
 function analyzeAfter(atMs: number, evidence: Evidence, past: PastStates | undefined): Analysis {
@@ -61,36 +61,36 @@ function analyzeAfter(atMs: number, evidence: Evidence, past: PastStates | undef
  */
 export function advanceCheckpoint(previous: Checkpoint, analysis: Analysis, atMs: number): Checkpoint {
   const evidenceFromMs = atMs - longestTimeoutMs;
-  const tracked = analysis.incidents.filter(({ finalMs }) => finalMs >= atMs);
-  const oldestMs = Math.min(atMs, ...tracked.map(({ incident }) => incident.startMs)) - longestTimeoutMs;
+  const trackedIncidents = analysis.incidents.filter(({ finalMs }) => finalMs >= atMs);
+  const oldestMs = Math.min(atMs, ...trackedIncidents.map(({ incident }) => incident.startMs)) - longestTimeoutMs;
   const past = pastStatesOf(analysis.measurements, { fromMs: oldestMs, toMs: atMs });
-  const expectedConclusions = serializeConclusions(analysis, tracked, atMs);
-  const requiredItems = findNeededItems(analysis, tracked, evidenceFromMs);
-  const wasPinned = new Set(previous.pinnedBatches.flat());
+  const expectedConclusions = serializeConclusions(analysis, trackedIncidents, atMs);
+  const requiredItems = findNeededItems(analysis, trackedIncidents, evidenceFromMs);
+  const pinnedItems = new Set(previous.pinnedBatches.flat());
   let { evidence } = analysis.model;
   const removableItems = new Set(itemsBefore(evidence, evidenceFromMs).filter((item) => !requiredItems.has(item)));
   const [retriedBatch = [], ...pinnedBatches] = previous.pinnedBatches.map((batch) => batch.filter((item) => removableItems.has(item)));
-  for (const batch of [retriedBatch, [...removableItems].filter((item) => !wasPinned.has(item))]) {
+  for (const batch of [retriedBatch, [...removableItems].filter((item) => !pinnedItems.has(item))]) {
     if (batch.length === 0) continue;
     const reducedEvidence = withoutItems(evidence, new Set(batch));
-    const trial = analyzeAfter(atMs, reducedEvidence, past);
-    if (serializeConclusions(trial, trial.incidents, atMs) === expectedConclusions) evidence = reducedEvidence;
+    const trialAnalysis = analyzeAfter(atMs, reducedEvidence, past);
+    if (serializeConclusions(trialAnalysis, trialAnalysis.incidents, atMs) === expectedConclusions) evidence = reducedEvidence;
     else pinnedBatches.push(batch);
   }
-  evidence = withShorterCrashLoops(evidence, {
+  evidence = shortenCrashLoops(evidence, {
     records: analysis.model.evidence.records,
-    tracked,
+    trackedIncidents,
     beforeMs: evidenceFromMs,
     analyze: (reducedEvidence) => analyzeAfter(atMs, reducedEvidence, past),
   });
   const retainedEvidence = selectRetained(evidence, { fromMs: oldestMs, toMs: evidenceFromMs });
-  return { originMs: previous.originMs, atMs, evidenceFromMs, retainedEvidence, pinnedBatches, pastStates: shortened(past) };
+  return { originMs: previous.originMs, atMs, evidenceFromMs, retainedEvidence, pinnedBatches, pastStates: limitPastStates(past) };
 }
 
 /** Serializes the reports and the cluster state after `atMs`, so that two analyses can be compared. */
 function serializeConclusions(
   { model, measurements }: Analysis,
-  tracked: readonly ExplainedIncident[],
+  trackedIncidents: readonly ExplainedIncident[],
   atMs: number,
 ): string {
   const { failures, actions, api, events, evidence } = model;
@@ -105,7 +105,7 @@ function serializeConclusions(
   ];
   const laterPeriod = { fromMs: atMs, toMs: forever };
   return JSON.stringify(
-    [tracked.map(({ incident }) => incident), periods.map((spans) => clipSpans(spans, laterPeriod))],
+    [trackedIncidents.map(({ incident }) => incident), periods.map((spans) => clipSpans(spans, laterPeriod))],
     // The position of a record changes when earlier records are removed.
     (key, value) => (key === 'arrival' ? undefined : value),
   );

@@ -9,11 +9,11 @@ const eventsPerEnd = 300;
 /** The minimum number of events to remove at once, because each removal requires an extra analysis. */
 const batchMin = 200;
 
-type Tracked = Analysis['incidents'][number];
+type TrackedIncident = Analysis['incidents'][number];
 
 interface Context {
-  readonly tracked: readonly Tracked[];
-  /** The records from which `tracked` was assembled. */
+  readonly trackedIncidents: readonly TrackedIncident[];
+  /** The records from which `trackedIncidents` was assembled. */
   readonly records: Evidence['records'];
   /** Later evidence is never removed. */
   readonly beforeMs: number;
@@ -24,20 +24,20 @@ interface Context {
  * Removes the middle of each long crash loop, which would otherwise slow every update. Does nothing if that
  * would change the identity or state of a loop, or the impact of another incident. Pure.
  */
-export function withShorterCrashLoops(evidence: Evidence, context: Context): Evidence {
-  const { tracked, analyze } = context;
-  const currentOmissions = tracked.map(({ assessment }) => assessment.graph.omission);
-  const unchanged = { ...evidence, omissions: currentOmissions.flatMap((omission) => omission ?? []) };
-  const middles = tracked.map((incident) => removableMiddleOf(incident, context));
-  if (middles.every((middle) => middle === undefined)) return unchanged;
+export function shortenCrashLoops(evidence: Evidence, context: Context): Evidence {
+  const { trackedIncidents, analyze } = context;
+  const currentOmissions = trackedIncidents.map(({ assessment }) => assessment.graph.omission);
+  const unchangedEvidence = { ...evidence, omissions: currentOmissions.flatMap((omission) => omission ?? []) };
+  const middles = trackedIncidents.map((incident) => removableMiddleOf(incident, context));
+  if (middles.every((middle) => middle === undefined)) return unchangedEvidence;
   const reducedEvidence = withoutItems(evidence, new Set(middles.flatMap((middle) => middle?.items ?? [])));
   const plannedOmissions = middles.flatMap((middle, index) => middle?.omission ?? currentOmissions[index] ?? []);
-  const trial = analyze({ ...reducedEvidence, omissions: plannedOmissions }).incidents;
-  if (trial.length !== tracked.length) return unchanged;
+  const trialIncidents = analyze({ ...reducedEvidence, omissions: plannedOmissions }).incidents;
+  if (trialIncidents.length !== trackedIncidents.length) return unchangedEvidence;
   const omissions: Omission[] = [];
-  for (const [index, originalIncident] of tracked.entries()) {
-    const trialIncident = trial[index];
-    if (trialIncident === undefined || statusOf(trialIncident) !== statusOf(originalIncident)) return unchanged;
+  for (const [index, originalIncident] of trackedIncidents.entries()) {
+    const trialIncident = trialIncidents[index];
+    if (trialIncident === undefined || statusOf(trialIncident) !== statusOf(originalIncident)) return unchangedEvidence;
     const { omission } = trialIncident.assessment.graph;
     const removedCount = originalIncident.incident.stepCount - trialIncident.incident.stepCount;
     const hidesImpact = `${originalIncident.incident.effect?.impact}` !== `${trialIncident.incident.effect?.impact}`;
@@ -47,12 +47,12 @@ export function withShorterCrashLoops(evidence: Evidence, context: Context): Evi
         stepCount: omission.stepCount + removedCount,
         hidesImpact: omission.hidesImpact || hidesImpact,
       });
-    } else if (removedCount !== 0 || hidesImpact) return unchanged;
+    } else if (removedCount !== 0 || hidesImpact) return unchangedEvidence;
   }
   return { ...reducedEvidence, omissions };
 }
 
-function statusOf({ marks, incident: { title, state, startMs, lastMs, open } }: Tracked): string {
+function statusOf({ marks, incident: { title, state, startMs, lastMs, open } }: TrackedIncident): string {
   return JSON.stringify([marks[0], title, state, startMs, lastMs, open.toSorted()]);
 }
 
@@ -61,7 +61,7 @@ const isPartOfLoop = (event: Event): boolean =>
   is(event, 'pod.ready', 'pod.notReady', 'app.affected', 'app.failing', 'app.recovered');
 
 function removableMiddleOf(
-  { assessment: { graph, progress, services } }: Tracked,
+  { assessment: { graph, progress, services } }: TrackedIncident,
   { records, beforeMs }: Context,
 ): { readonly items: readonly EvidenceItem[]; readonly omission: Omission } | undefined {
   const middleEvents = [...graph.links.keys()]

@@ -2,7 +2,7 @@ import type { IncidentSummary } from '@kubelab/history/incidents';
 import { type IncidentArchive, type ArchiveEntry, isNotWithdrawn, isOpen } from '../archive.js';
 import type { ExplainedIncident } from '../explain.js';
 import { Multimap } from '../model/multimap.js';
-import { covers, forever, widened } from '../model/spans.js';
+import { covers, forever, widenSpan } from '../model/spans.js';
 import { timingErrorMs } from '../model/tolerances.js';
 import type { Update } from './tracker.js';
 
@@ -65,20 +65,20 @@ function matchToEntries(
 ): Map<ExplainedIncident, ArchiveEntry> {
   const matches = new Map<ExplainedIncident, ArchiveEntry>();
   for (const entries of [candidates.filter(isNotWithdrawn), candidates.filter((entry) => !isNotWithdrawn(entry))]) {
-    const unmatched = new Set(entries);
+    const unmatchedEntries = new Set(entries);
     const matchBy = (findEntries: (explainedIncident: ExplainedIncident) => readonly ArchiveEntry[]) => {
       for (const explainedIncident of incidents.filter((other) => !matches.has(other))) {
-        const entry = findEntries(explainedIncident).find((candidate) => unmatched.delete(candidate));
+        const entry = findEntries(explainedIncident).find((candidate) => unmatchedEntries.delete(candidate));
         if (entry !== undefined) matches.set(explainedIncident, entry);
       }
     };
     // If an incident was split, the part that contains its first failure keeps the ID.
     for (const markCount of [1, forever]) {
-      const byMark = Multimap.of(unmatched, ({ marks }) => marks.slice(0, markCount));
+      const byMark = Multimap.of(unmatchedEntries, ({ marks }) => marks.slice(0, markCount));
       matchBy(({ marks }) => marks.flatMap((mark) => byMark.list(mark)));
     }
     matchBy(({ incident }) =>
-      [...unmatched].filter(({ summary }) =>
+      [...unmatchedEntries].filter(({ summary }) =>
         incident.subjects.some((subject) => beginsWith(summary, subject, incident.startMs)),
       ),
     );
@@ -101,7 +101,7 @@ function successorOf(entry: ArchiveEntry, incidents: readonly ExplainedIncident[
   const ownsStall = ({ incident }: ExplainedIncident) =>
     summary.subjects.includes('api/all') &&
     incident.effect?.noWrites.some(({ fromMs, toMs = forever }) =>
-      covers(widened({ fromMs, toMs }, timingErrorMs), summary.startMs),
+      covers(widenSpan({ fromMs, toMs }, timingErrorMs), summary.startMs),
     );
   return (
     incidents.find(({ incident }) =>

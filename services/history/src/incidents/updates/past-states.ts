@@ -23,7 +23,7 @@ export function pastStatesOf(
   { api, gateways, services, blindSpots }: Measurements,
   period: Span,
 ): PastStates {
-  const within = (states: TargetStates): TargetStates => ({
+  const clipToPeriod = (states: TargetStates): TargetStates => ({
     ...states,
     spans: clipSpans(
       states.spans.filter((span) => overlap(span, period)),
@@ -32,14 +32,14 @@ export function pastStatesOf(
   });
   return {
     untilMs: period.toMs,
-    api: within(api),
-    gateways: gateways.map(within),
-    ports: services.flatMap(({ ports }) => ports.map(within)),
+    api: clipToPeriod(api),
+    gateways: gateways.map(clipToPeriod),
+    ports: services.flatMap(({ ports }) => ports.map(clipToPeriod)),
     blindSpots: blindSpots.filter(({ toMs }) => period.fromMs < toMs && toMs < period.toMs),
   };
 }
 
-export function shortened(pastStates: PastStates): PastStates {
+export function limitPastStates(pastStates: PastStates): PastStates {
   const shorten = (states: TargetStates): TargetStates =>
     states.spans.length <= spansMax
       ? states
@@ -62,10 +62,10 @@ export function shortened(pastStates: PastStates): PastStates {
 /** Combines the stored states before `pastStates.untilMs` with the new measurements after that time. */
 export function withPastStates(pastStates: PastStates, measurements: Measurements): Measurements {
   const laterPeriod = { fromMs: pastStates.untilMs, toMs: forever };
-  const unobserved: StateSpan[] = [{ ...laterPeriod, state: 'not-observed', evidence: [] }];
+  const unobservedSpans: StateSpan[] = [{ ...laterPeriod, state: 'not-observed', evidence: [] }];
   const appendCurrent = (earlierStates: TargetStates, currentStates: TargetStates | undefined): TargetStates => ({
     ...earlierStates,
-    spans: concatSpans(earlierStates.spans, clipSpans(currentStates?.spans ?? unobserved, laterPeriod)),
+    spans: concatSpans(earlierStates.spans, clipSpans(currentStates?.spans ?? unobservedSpans, laterPeriod)),
   });
   const mergeTargets = (earlierStates: readonly TargetStates[], currentStates: readonly TargetStates[]): TargetStates[] => {
     const allTargets = [...earlierStates, ...currentStates];

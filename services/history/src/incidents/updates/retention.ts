@@ -4,7 +4,7 @@ import type { Analysis } from '../explain.js';
 import { isAbout, roleOf } from '../model/events.js';
 import type { Evidence } from '../model/evidence.js';
 import { Multimap } from '../model/multimap.js';
-import { covers, forever, mergeSpans, overlap, type Span, widened } from '../model/spans.js';
+import { covers, forever, mergeSpans, overlap, type Span, widenSpan } from '../model/spans.js';
 import { recurrenceMs, sampleGapMs, simultaneousMs, timingErrorMs } from '../model/tolerances.js';
 
 /*
@@ -58,21 +58,21 @@ export function selectRetained(evidence: Evidence, { fromMs, toMs }: Span): Reta
   const samples = samplesIn(evidence).sort((a, b) => a.toMs - b.toMs);
   const excessSamples = new Set<EvidenceItem>(samples.slice(0, -samplesMax));
   const oldEvidence = filterEvidence(evidence, (item) => timeOf(item) < toMs && !excessSamples.has(item));
-  const within = <Point extends { readonly timeMs: number }>(points: readonly Point[]): Point[] =>
+  const pointsInPeriod = <Point extends { readonly timeMs: number }>(points: readonly Point[]): Point[] =>
     points
       .filter(({ timeMs }, index) => timeMs < toMs && (points[index + 1]?.timeMs ?? forever) >= fromMs)
       .slice(-pointsMax);
   const services = oldEvidence.services
     .map((service) => ({
       ...service,
-      endpoints: within(service.endpoints),
-      backends: within(service.backends ?? []),
+      endpoints: pointsInPeriod(service.endpoints),
+      backends: pointsInPeriod(service.backends ?? []),
     }))
     .filter(({ endpoints }) => endpoints.some(({ isDeleted }) => !isDeleted));
   return { ...oldEvidence, services, omissions: evidence.omissions };
 }
 
-export function withRetained(retainedEvidence: RetainedEvidence, recentEvidence: Evidence): Evidence {
+export function prependRetained(retainedEvidence: RetainedEvidence, recentEvidence: Evidence): Evidence {
   const services = new Map(recentEvidence.services.map((service) => [service.service, service]));
   for (const oldService of retainedEvidence.services) {
     const current = services.get(oldService.service);
@@ -111,72 +111,72 @@ function mergeService(oldService: ServiceAvailability, recentService: ServiceAva
 /** Returns the items that the tracked incidents consist of, and those that later events may refer to. */
 export function findNeededItems(
   analysis: Analysis,
-  tracked: Analysis['incidents'],
+  trackedIncidents: Analysis['incidents'],
   beforeMs: number,
 ): Set<EvidenceItem> {
   const { records, apiConnections = [] } = analysis.model.evidence;
   const apiOutages = mergeSpans(
-    tracked
+    trackedIncidents
       .flatMap(({ assessment: { api } }) => [...api.writes, ...api.reads, ...api.byServer, ...api.slow])
-      .map((span) => widened(span, simultaneousMs)),
+      .map((span) => widenSpan(span, simultaneousMs)),
   );
   return new Set<EvidenceItem>([
-    ...findNeededRecords(analysis, tracked, beforeMs),
+    ...findNeededRecords(analysis, trackedIncidents, beforeMs),
     ...records.filter(
       (record) => isAbout(record, 'api') && apiOutages.some((span) => covers(span, record.timeMs)),
     ),
     ...apiConnections.filter((sample) => apiOutages.some((span) => overlap(span, sample))),
-    ...findNeededSamples(analysis, tracked, beforeMs),
+    ...findNeededSamples(analysis, trackedIncidents, beforeMs),
   ]);
 }
 
 function findNeededRecords(
   { model, ownerOf }: Analysis,
-  tracked: Analysis['incidents'],
+  trackedIncidents: Analysis['incidents'],
   beforeMs: number,
 ): StepRecord[] {
   const { records } = model.evidence;
-  const trackedEvents = new Set(tracked.flatMap(({ assessment }) => [...assessment.graph.links.keys()]));
-  const unowned = model.events.filter((event) => ownerOf(event) === undefined);
+  const trackedEvents = new Set(trackedIncidents.flatMap(({ assessment }) => [...assessment.graph.links.keys()]));
+  const eventsOutsideIncidents = model.events.filter((event) => ownerOf(event) === undefined);
   // A cause reference resolves to the latest event of its kind and subject. Retain that event, or the
   // reference would wrongly match an older event in a tracked incident.
-  const latestEvents = new Map(unowned.map((event) => [`${event.kind} ${event.subject}`, event]));
+  const latestEvents = new Map(eventsOutsideIncidents.map((event) => [`${event.kind} ${event.subject}`, event]));
   const successors = [...trackedEvents].flatMap((event) =>
     roleOf(event) === 'reaction' ? (latestEvents.get(`${event.kind} ${event.subject}`) ?? []) : [],
   );
-  const jobAttempts = unowned.filter(
+  const jobAttempts = eventsOutsideIncidents.filter(
     ({ isJobAttempt, timeMs }) => isJobAttempt && timeMs > beforeMs - recurrenceMs,
   );
   // The model merges several records of one failure into one event.
   const failures = Multimap.of(model.failures, ({ onset }) =>
     trackedEvents.has(onset) ? [onset.subject] : [],
   );
-  const sightings = records.filter(
+  const failureRecords = records.filter(
     (record) =>
       isAbout(record, 'component') &&
       failures.list(record.subject).some((failure) => covers(failure, record.timeMs)),
   );
   return [...trackedEvents, ...successors, ...jobAttempts]
     .flatMap(({ arrival }) => records[arrival] ?? [])
-    .concat(sightings);
+    .concat(failureRecords);
 }
 
 function findNeededSamples(
   { measurements }: Analysis,
-  tracked: Analysis['incidents'],
+  trackedIncidents: Analysis['incidents'],
   beforeMs: number,
 ): ConnectionCount[] {
   const impacts = Multimap.of(
-    tracked.flatMap(({ assessment }) => assessment.services),
+    trackedIncidents.flatMap(({ assessment }) => assessment.services),
     ({ measured }) => [measured.service],
   );
   const exposures = mergeSpans(
-    tracked.map(({ assessment }) => widened(assessment.progress.exposure, 0, timingErrorMs)),
+    trackedIncidents.map(({ assessment }) => widenSpan(assessment.progress.exposure, 0, timingErrorMs)),
   );
   return measurements.services.flatMap(({ service, samples }) => {
     const serviceImpacts = impacts.list(service);
     const outages = mergeSpans(
-      serviceImpacts.flatMap(({ down }) => down.map((span) => widened(span, sampleGapMs))),
+      serviceImpacts.flatMap(({ down }) => down.map((span) => widenSpan(span, sampleGapMs))),
     );
     const successes = samples.filter(({ failed, toMs }) => failed === 0 && toMs < beforeMs);
     // The latest success of each port shows that earlier outages are over.
@@ -187,7 +187,7 @@ function findNeededSamples(
       ...samples.filter(({ retried, toMs }) => retried && exposures.some((span) => covers(span, toMs))),
       ...latestSuccesses.values(),
       // Retain one success per incident, because its report says whether the Service had any traffic.
-      ...tracked.flatMap(({ incident }) => successes.find(({ toMs }) => toMs > incident.startMs) ?? []),
+      ...trackedIncidents.flatMap(({ incident }) => successes.find(({ toMs }) => toMs > incident.startMs) ?? []),
     ];
   });
 }

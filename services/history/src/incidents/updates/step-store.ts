@@ -5,7 +5,7 @@ import type { DataFolder } from '../../storage/data-folder.js';
 import type { SegmentLog } from '../../storage/segment-log.js';
 
 /** The maximum number of locally observed steps that are buffered in memory while the disk is full. */
-const unsavedMax = 1_000;
+const unsavedStepsMax = 1_000;
 
 /**
  * Stores the trace steps from which incidents are built in an on-disk log, and caches the recent records. The
@@ -14,7 +14,7 @@ const unsavedMax = 1_000;
 export class StepStore {
   readonly #log: SegmentLog;
   readonly #folder: DataFolder;
-  readonly #unsaved: StepRecord[] = [];
+  readonly #unsavedSteps: StepRecord[] = [];
   #cache: { readonly sinceMs: number; readonly records: StepRecord[] } | undefined;
   /**
    * Serializes reads and appends, so that a record that is appended during a read is neither lost nor
@@ -37,13 +37,13 @@ export class StepStore {
    * written.
    */
   appendLocal(...newSteps: readonly StepRecord[]): Promise<void> {
-    this.#unsaved.push(...newSteps.slice(0, unsavedMax - this.#unsaved.length));
+    this.#unsavedSteps.push(...newSteps.slice(0, unsavedStepsMax - this.#unsavedSteps.length));
     return this.#serialize(async () => {
-      const records = [...this.#unsaved];
+      const records = [...this.#unsavedSteps];
       if (records.length === 0) return;
       const body = Buffer.from(records.map((record) => `${JSON.stringify(record)}\n`).join(''));
       const isStored = await this.#folder.tryWrite(() => this.#write(undefined, records, body));
-      if (isStored) this.#unsaved.splice(0, records.length);
+      if (isStored) this.#unsavedSteps.splice(0, records.length);
     });
   }
 
@@ -58,7 +58,7 @@ export class StepStore {
         this.#cache !== undefined && this.#cache.sinceMs <= sinceMs ? this.#cache.records : undefined;
       const records = (cached ?? (await this.#load(sinceMs))).filter(isInPeriod);
       if (cache) this.#cache = { sinceMs, records };
-      return records.concat(this.#unsaved.filter(isInPeriod));
+      return records.concat(this.#unsavedSteps.filter(isInPeriod));
     });
   }
 

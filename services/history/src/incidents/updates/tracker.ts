@@ -9,13 +9,13 @@ import { advanceCheckpoint, analyzeFrom, type Checkpoint, emptyCheckpoint } from
 const checkpointLagMs = 30_000;
 const checkpointEveryMs = 15_000;
 /** A backlog is processed in slices of about this many records, within these durations. */
-const slice = { records: 500, minMs: 60_000, maxMs: 1_800_000 };
+const sliceLimits = { records: 500, minMs: 60_000, maxMs: 1_800_000 };
 
 export interface EvidenceSource {
   /** Returns the records since a time, in the order of their arrival. */
   readRecords(sinceMs: number): Promise<readonly StepRecord[]>;
   /** Returns the evidence other than steps: Service traffic, components and gaps. */
-  surroundings(period: {
+  loadClusterEvidence(period: {
     readonly sinceMs: number;
     readonly untilMs: number;
   }): Promise<Omit<Evidence, 'records' | 'nowMs'>>;
@@ -64,7 +64,7 @@ export class IncidentTracker {
   }
 
   /** Returns the latest checkpoint that the change cannot affect. */
-  startingPoint({ changedSinceMs, quietAtMs }: Change): Checkpoint {
+  findStartCheckpoint({ changedSinceMs, quietAtMs }: Change): Checkpoint {
     const latest = this.#checkpoints.findLast(({ atMs }) => atMs + detectionMs <= changedSinceMs);
     return latest !== undefined && latest.atMs >= quietAtMs ? latest : emptyCheckpoint(quietAtMs);
   }
@@ -77,7 +77,7 @@ export class IncidentTracker {
   }
 
   async update({ nowMs, ...change }: Change & { readonly nowMs: number }): Promise<Update> {
-    const startCheckpoint = this.startingPoint(change);
+    const startCheckpoint = this.findStartCheckpoint(change);
     this.#checkpoints = this.#checkpoints.slice(0, this.#checkpoints.indexOf(startCheckpoint) + 1);
     const incidents: ExplainedIncident[] = [];
     let records = await this.#source.readRecords(startCheckpoint.evidenceFromMs);
@@ -88,7 +88,7 @@ export class IncidentTracker {
       const untilMs = Math.min(nowMs, sliceEndMs(recordTimes, checkpoint.atMs + checkpointLagMs));
       const isLastSlice = untilMs === nowMs;
       records = records.filter(({ timeMs }) => timeMs >= sinceMs);
-      const recentEvidence = { ...(await this.#source.surroundings({ sinceMs, untilMs })), records, nowMs };
+      const recentEvidence = { ...(await this.#source.loadClusterEvidence({ sinceMs, untilMs })), records, nowMs };
       const analysis = analyzeFrom(checkpoint, isLastSlice ? recentEvidence : evidenceAsOf(untilMs, recentEvidence));
       recordCount += analysis.model.evidence.records.length;
       const atMs = untilMs - checkpointLagMs;
@@ -97,7 +97,7 @@ export class IncidentTracker {
       }
       if (atMs >= checkpoint.atMs + checkpointEveryMs) {
         checkpoint = advanceCheckpoint(checkpoint, analysis, atMs);
-        this.#checkpoints = thinned([...this.#checkpoints, checkpoint], nowMs);
+        this.#checkpoints = pruneCheckpoints([...this.#checkpoints, checkpoint], nowMs);
       }
       if (!isLastSlice) continue;
       incidents.sort((a, b) => a.incident.startMs - b.incident.startMs);
@@ -107,8 +107,8 @@ export class IncidentTracker {
 }
 
 function sliceEndMs(recordTimes: readonly number[], fromMs: number): number {
-  const fullAtMs = recordTimes[recordTimes.findLastIndex((timeMs) => timeMs < fromMs) + slice.records] ?? forever;
-  return Math.min(fromMs + slice.maxMs, Math.max(fromMs + slice.minMs, fullAtMs));
+  const fullAtMs = recordTimes[recordTimes.findLastIndex((timeMs) => timeMs < fromMs) + sliceLimits.records] ?? forever;
+  return Math.min(fromMs + sliceLimits.maxMs, Math.max(fromMs + sliceLimits.minMs, fullAtMs));
 }
 
 /** Returns the evidence about the period up to an earlier time. */
@@ -122,7 +122,7 @@ function evidenceAsOf(nowMs: number, evidence: Evidence): Evidence {
   return { ...evidence, records, components: [...components], nowMs };
 }
 
-function thinned(checkpoints: readonly Checkpoint[], nowMs: number): Checkpoint[] {
+function pruneCheckpoints(checkpoints: readonly Checkpoint[], nowMs: number): Checkpoint[] {
   const ageBuckets = checkpoints.map(({ atMs }) => Math.floor(Math.log2(nowMs - atMs)));
   return checkpoints.filter((_, index) => index === ageBuckets.length - 1 || ageBuckets[index] !== ageBuckets[index - 1]);
 }

@@ -48,8 +48,8 @@ export async function startExport(
   const { url, headers, protocol } = settings;
   const encoding = encodings[protocol];
   const post = connect({ url, headers, contentType: encoding.contentType, deadlineMs, log });
-  const saved = hasPosition ? new TextDecoder().decode(await world.disk.readFile(positionPath)) : '';
-  const offsets = parsePosition(store, saved) ?? store.endOffsets();
+  const savedPosition = hasPosition ? new TextDecoder().decode(await world.disk.readFile(positionPath)) : '';
+  const offsets = parsePosition(store, savedPosition) ?? store.endOffsets();
   return { done: new Exporter({ ...context, store, post, encoding, positionPath }, offsets).run() };
 }
 
@@ -65,7 +65,7 @@ class Exporter {
   readonly #dependencies: ExporterDependencies;
   readonly #exportedCounter: Counter;
   #offsets: readonly LogOffset[];
-  #savedMs = 0;
+  #savedAtMs = 0;
   #isFailing = false;
   #nextOverrunWarningAtMs = 0;
 
@@ -85,7 +85,7 @@ class Exporter {
     let wake = () => {};
     store.onAppend(() => wake());
     stopping.addEventListener('abort', () => wake());
-    await this.#save();
+    await this.#savePosition();
     while (!stopping.aborted) {
       const nextAppend = new Promise<void>((resolve) => {
         wake = resolve;
@@ -94,7 +94,7 @@ class Exporter {
       await nextAppend;
       await this.#sleep(batchDelayMs);
     }
-    await this.#save();
+    await this.#savePosition();
   }
 
   /** Returns true if more lines remain to be exported. */
@@ -109,7 +109,7 @@ class Exporter {
       const { lines, offsets } = await readLinesAfter(store, scanner, this.#offsets, batchLimits);
       if (lines.length > 0 && !(await this.#deliver(lines))) return false;
       this.#offsets = offsets;
-      if (world.clock.monotonicMs() - this.#savedMs >= saveEveryMs) await this.#save();
+      if (world.clock.monotonicMs() - this.#savedAtMs >= saveEveryMs) await this.#savePosition();
       return lines.length > 0 && formatPosition(offsets) !== endPosition;
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
@@ -160,9 +160,9 @@ class Exporter {
     this.#isFailing = true;
   }
 
-  async #save(): Promise<void> {
+  async #savePosition(): Promise<void> {
     const { world, folder, positionPath } = this.#dependencies;
-    this.#savedMs = world.clock.monotonicMs();
+    this.#savedAtMs = world.clock.monotonicMs();
     await folder.tryWrite(() => world.disk.writeFileAtomic(positionPath, formatPosition(this.#offsets)));
   }
 

@@ -28,7 +28,7 @@ export interface ResourceLogs {
 }
 
 /** The OpenTelemetry SeverityNumber of each log level. */
-const severities = new Map(
+const severityNumbers = new Map(
   Object.entries({ trace: 1, debug: 5, info: 9, warn: 13, warning: 13, error: 17, fatal: 21, panic: 21 }),
 );
 /** A field of JSON or logfmt, such as `"level":"warn"` or `level=warn`. */
@@ -52,7 +52,7 @@ export function resourceLogsOf(lines: FollowResult['lines']): ResourceLogs[] {
 
 function recordOf({ timeMs, text, stream, partial, traceId }: LogLine): LogRecord {
   const level = levelPattern.exec(text)?.[1];
-  const severityNumber = severities.get(level?.toLowerCase() ?? '');
+  const severityNumber = severityNumbers.get(level?.toLowerCase() ?? '');
   return {
     timeUnixNano: `${timeMs}000000`,
     severityNumber,

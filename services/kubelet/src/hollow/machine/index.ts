@@ -19,5 +19,5 @@ export { HollowRuntime } from '../../runtime/hollow/runtime.js';
 export { TimingWheel } from '../../runtime/hollow/timing-wheel.js';
 export { commandOf, type Image, imageName } from '../../runtime/process/images.js';
 export { addressAt, nextFreeAddressIndex } from '../../runtime/process/network.js';
-export { startKubeletOn } from './start.js';
+export { startSimulatedKubelet } from './start.js';
 export { podFolder } from './volumes.js';

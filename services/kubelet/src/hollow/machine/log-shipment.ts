@@ -23,7 +23,7 @@ interface Dependencies {
   readonly podOf: (key: string) => Pod | undefined;
 }
 
-interface Tail {
+interface FollowedLog {
   readonly log: SimulatedLog;
   readonly origin: ContainerOrigin;
   /**
@@ -39,23 +39,23 @@ interface Tail {
  */
 export function createMemoryLogService(dependencies: Dependencies): WireService {
   return {
-    stream: { [containerLogsMethod]: (stream) => ship(dependencies, stream) },
+    stream: { [containerLogsMethod]: (stream) => streamLogs(dependencies, stream) },
     authorize: requireOperator,
   };
 }
 
-async function ship(dependencies: Dependencies, stream: WireStream): Promise<void> {
-  const tails = new Map<string, Tail>();
+async function streamLogs(dependencies: Dependencies, stream: WireStream): Promise<void> {
+  const followedLogs = new Map<string, FollowedLog>();
   const timer = dependencies.world.timers.setInterval(
-    () => stream.queuedBytes === 0 && sendNewLines(dependencies, stream, tails),
+    () => stream.queuedBytes === 0 && sendNewLines(dependencies, stream, followedLogs),
     pollIntervalMs,
   );
   try {
     for await (const { head } of stream) {
       const message = (head ?? {}) as HistoryMessage;
-      const tail = tails.get(message.id);
-      if (tail !== undefined && message.type === 'resume')
-        tail.cursor = message.cursor ?? { position: '0', number: 0 };
+      const followedLog = followedLogs.get(message.id);
+      if (followedLog !== undefined && message.type === 'resume')
+        followedLog.cursor = message.cursor ?? { position: '0', number: 0 };
     }
   } finally {
     timer.cancel();
@@ -65,7 +65,7 @@ async function ship(dependencies: Dependencies, stream: WireStream): Promise<voi
 async function sendNewLines(
   { runtime, podOf }: Dependencies,
   stream: WireStream,
-  tails: Map<string, Tail>,
+  followedLogs: Map<string, FollowedLog>,
 ): Promise<void> {
   const send = (head: KubeletMessage, payload = noBytes) => stream.send({ head, payload });
   const existingIds = new Set<string>();
@@ -73,16 +73,16 @@ async function sendNewLines(
     for (const { id, name: container, attempt: restarts } of await runtime.ListContainers(uid)) {
       existingIds.add(id);
       const pod = podOf(`${namespace}/${name}`);
-      if (tails.has(id) || pod === undefined) continue;
-      tails.set(id, {
+      if (followedLogs.has(id) || pod === undefined) continue;
+      followedLogs.set(id, {
         log: runtime.logOf(id),
         origin: { namespace, pod: name, uid, container, restarts, ...describePod(pod) },
       });
       // Request the cursor at which history-0 wants this log to resume.
       send({ type: 'ask', id });
     }
-  for (const [id, tail] of tails) {
-    const { log, origin, cursor } = tail;
+  for (const [id, followedLog] of followedLogs) {
+    const { log, origin, cursor } = followedLog;
     if (cursor === undefined) continue;
     const startIndex = Number(cursor.position) - log.dropped;
     const lines = log.lines.slice(Math.max(0, startIndex));
@@ -91,12 +91,12 @@ async function sendNewLines(
       const formattedLines = lines.map(
         (line) => `${linePrefix(line.timeMs, line.stream === 'stdout' ? 'o' : 'e')}${line.text}\n`,
       );
-      tail.cursor = { position: String(log.dropped + log.lines.length), number: cursor.number + 1 };
+      followedLog.cursor = { position: String(log.dropped + log.lines.length), number: cursor.number + 1 };
       const batchSummary = { fromMs: Math.min(...times), toMs: Math.max(...times), dropped: Math.max(0, -startIndex) };
-      send({ type: 'lines', id, origin, cursor: tail.cursor, ...batchSummary }, Buffer.from(formattedLines.join('')));
+      send({ type: 'lines', id, origin, cursor: followedLog.cursor, ...batchSummary }, Buffer.from(formattedLines.join('')));
     }
     if (existingIds.has(id)) continue;
     send({ type: 'end', id });
-    tails.delete(id);
+    followedLogs.delete(id);
   }
 }

@@ -7,14 +7,14 @@ import { buildPodDns } from '../../pod/sources/dns.js';
 import { PodSyncLoop } from '../../pod/sync-loop.js';
 import { TimingWheel } from '../../runtime/hollow/timing-wheel.js';
 import { httpEndpointHandler } from '../../streaming/pages.js';
-import { streamingHandlers } from '../../streaming/service.js';
+import { createStreamingHandlers } from '../../streaming/service.js';
 import { createHollowLogHandler } from '../hollow-logs.js';
 import { HollowNodes } from '../hollow-nodes.js';
 import { reportHollowUsage } from '../hollow-usage.js';
 import { requireApiserver } from '../only-apiservers.js';
 import type { SimulatedMachine } from './contract.js';
 import { createMemoryLogService } from './log-shipment.js';
-import { sampleUsage } from './usage.js';
+import { startUsageSampling } from './usage.js';
 import { setUpSimulatedVolumes } from './volumes.js';
 
 interface MachineKubeletConfig extends ComponentConfig {
@@ -28,7 +28,7 @@ interface MachineKubeletConfig extends ComponentConfig {
  * Starts a kubelet on a simulated machine. It runs the real pod sync loop, and uses `HollowNodes` to register
  * the Node and renew its lease.
  */
-export async function startKubeletOn(
+export async function startSimulatedKubelet(
   machine: SimulatedMachine,
   world: World,
   config: MachineKubeletConfig,
@@ -38,10 +38,10 @@ export async function startKubeletOn(
   const { nodeName, nodeIp, podCidr, capacity, runtime, probeClient } = machine;
   const context = { world, telemetry, links };
   const transport = connectApiserver(context, { addresses: config.apiservers, tls });
-  const shared = { world, log, client: new Client(transport) };
-  const events = new EventRecorder({ ...shared, component: 'kubelet', host: nodeName });
+  const commonOptions = { world, log, client: new Client(transport) };
+  const events = new EventRecorder({ ...commonOptions, component: 'kubelet', host: nodeName });
   const podSyncLoop = new PodSyncLoop({
-    ...shared,
+    ...commonOptions,
     tracer,
     nodeName,
     nodeIp,
@@ -61,7 +61,7 @@ export async function startKubeletOn(
   const server = await serveWire(context, { address: config.listen, tls, services });
   const wheel = new TimingWheel(world);
   const heartbeat = new HollowNodes({
-    ...shared,
+    ...commonOptions,
     wheel,
     nodes: [{ name: nodeName, podCidr }],
     onlyNode: nodeName,
@@ -71,13 +71,13 @@ export async function startKubeletOn(
   });
   podSyncLoop.start();
   heartbeat.start();
-  const sampling = sampleUsage(machine, { world, telemetry, pods: () => podSyncLoop.pods() });
+  const usageSampler = startUsageSampling(machine, { world, telemetry, pods: () => podSyncLoop.pods() });
   return {
     address: server.address,
     role: () => 'serving',
     ready: () => podSyncLoop.synced && heartbeat.allRegistered,
     stop: async () => {
-      for (const component of [heartbeat, wheel, events, sampling]) component.stop();
+      for (const component of [heartbeat, wheel, events, usageSampler]) component.stop();
       await podSyncLoop.stop();
       await server.close();
       await transport.close();
@@ -99,7 +99,7 @@ function createKubeletService(
     },
     stream: {
       'kubelet.containerLogs': createHollowLogHandler(world, () => node),
-      ...streamingHandlers({ world, runtime }),
+      ...createStreamingHandlers({ world, runtime }),
     },
     authorize: requireApiserver,
   };

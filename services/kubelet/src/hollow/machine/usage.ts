@@ -8,21 +8,21 @@ import type { SimulatedMachine } from './contract.js';
  * Periodically records the CPU and memory usage of a simulated node and its pods in the telemetry journal,
  * for the dashboard's charts.
  */
-export function sampleUsage(
+export function startUsageSampling(
   { nodeName, runtime, capacity }: SimulatedMachine,
   { world, telemetry, pods }: Pick<SamplerDependencies, 'world' | 'pods'> & { readonly telemetry: Telemetry },
 ): { stop(): void } {
   const { log, journal, tracer } = telemetry;
-  const shared = { world, log, runtime };
+  const commonOptions = { world, log, runtime };
   const machine = { cpus: quantityValue(capacity.cpu), memoryBytes: quantityValue(capacity.memory) };
   const collector = new StatsCollector({
-    ...shared,
+    ...commonOptions,
     machine,
     nodeName,
     dataDirectory: '/',
     isSimulated: true,
   });
-  const sampler = new UsageSampler({ ...shared, journal, pods, allocatable: capacity });
+  const sampler = new UsageSampler({ ...commonOptions, journal, pods, allocatable: capacity });
   collector.start(
     () => tracer.nowMs(),
     (timeMs, snapshot) => sampler.recordSnapshot(timeMs, snapshot),

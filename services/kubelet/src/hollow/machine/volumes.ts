@@ -1,6 +1,6 @@
 import type { Pod, Volume } from '@kubelab/api';
 import { ConfigError, type EnvSources } from '../../pod/sources/env.js';
-import { volumeFiles } from '../../pod/volumes/volume-files.js';
+import { buildVolumeFiles } from '../../pod/volumes/volume-files.js';
 import { requireBoundClaim } from '../../pod/volumes/volumes.js';
 import type { SimulatedMachine } from './contract.js';
 
@@ -20,11 +20,11 @@ export async function setUpSimulatedVolumes(
 ): Promise<ReadonlyMap<string, string>> {
   const paths = new Map<string, string>();
   for (const volume of pod.spec?.volumes ?? [])
-    paths.set(volume.name, await setUp(machine, volume, pod, sources));
+    paths.set(volume.name, await setUpVolume(machine, volume, pod, sources));
   return paths;
 }
 
-async function setUp(
+async function setUpVolume(
   machine: SimulatedMachine,
   volume: Volume,
   pod: Pod,
@@ -42,7 +42,7 @@ async function setUp(
     if (source === undefined) throw fail(`volume "${volumeName}" is neither local nor a hostPath`);
     return source.path;
   }
-  const files = await volumeFiles(withoutCredentials(volume), { pod, sources, fail });
+  const files = await buildVolumeFiles(withoutCredentials(volume), { pod, sources, fail });
   if (files === undefined) throw fail('a simulated node does not have this kind of volume');
   machine.writeFolder(path, new Map([...files].map(([name, { data }]) => [name, decoder.decode(data)])));
   return path;

@@ -77,7 +77,7 @@ export class Admission {
     }
     // No other pod can be admitted between the check and the allocation, because both are synchronous.
     const rejection =
-      (isCritical(pod) ? undefined : this.#shortage(pod)) ??
+      (isCritical(pod) ? undefined : this.#checkResources(pod)) ??
       (matchesNode ? undefined : predicateRejection('NodeAffinity')) ??
       (this.#areHostPortsFree(pod) ? undefined : predicateRejection('NodePorts'));
     if (rejection === undefined) allocations.adopt(pod);
@@ -92,15 +92,15 @@ export class Admission {
     return matchesAffinity(await client.for<Node>(nodeKind).get(undefined, nodeName));
   }
 
-  #shortage(pod: Pod): Rejection | undefined {
+  #checkResources(pod: Pod): Rejection | undefined {
     const { allocations, allocatable } = this.#dependencies;
     const requests = podRequestsOf(pod);
     const allAllocations = [...allocations.pods()];
-    if (shortageOf(requests, allAllocations, allocatable) === undefined) return undefined;
+    if (findResourceShortage(requests, allAllocations, allocatable) === undefined) return undefined;
     // Pods that have terminated or were deleted keep their allocation until they are
     // cleaned up, but no longer count.
     const activeAllocations = allAllocations.filter(({ key, uid }) => this.#findActivePod(key, uid) !== undefined);
-    return shortageOf(requests, activeAllocations, allocatable);
+    return findResourceShortage(requests, activeAllocations, allocatable);
   }
 
   #areHostPortsFree(pod: Pod): boolean {
@@ -119,17 +119,17 @@ export class Admission {
   }
 }
 
-function shortageOf(
+function findResourceShortage(
   podRequests: PodRequests,
   otherPods: readonly { readonly used: PodRequests }[],
   allocatable: Allocatable,
 ): Rejection | undefined {
-  const sum = (amountOf: (use: PodRequests) => number) =>
+  const sumRequests = (amountOf: (requests: PodRequests) => number) =>
     otherPods.reduce((total, { used }) => total + amountOf(used), 0);
   const resourceChecks = [
     { name: 'pods', requested: 1, used: otherPods.length },
-    { name: 'cpu', requested: podRequests.milliCpu, used: sum(({ milliCpu }) => milliCpu) },
-    { name: 'memory', requested: podRequests.memoryBytes, used: sum(({ memoryBytes }) => memoryBytes) },
+    { name: 'cpu', requested: podRequests.milliCpu, used: sumRequests(({ milliCpu }) => milliCpu) },
+    { name: 'memory', requested: podRequests.memoryBytes, used: sumRequests(({ memoryBytes }) => memoryBytes) },
   ];
   for (const { name, requested, used } of resourceChecks) {
     const capacity = allocatableAmount(allocatable, name);

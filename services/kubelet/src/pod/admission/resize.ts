@@ -61,7 +61,7 @@ export class Allocations {
    * Allocates the pod's desired resources if they fit, and otherwise marks the resize as pending. Returns the
    * pod with the allocated amounts in its spec.
    */
-  take(pod: Pod): Pod {
+  allocate(pod: Pod): Pod {
     const { uid = '', namespace = 'default', name } = pod.metadata;
     const key = `${namespace}/${name}`;
     const currentAllocation = this.#allocationsByUid.get(uid) ?? this.#initialAllocation(pod, key);
@@ -140,26 +140,26 @@ export function findResizeProblem(
     {
       name: 'cpu',
       requested: requests.milliCpu,
-      amountOf: (use: PodRequests) => use.milliCpu,
+      amountOf: (usage: PodRequests) => usage.milliCpu,
       capacity: capacityOf('cpu'),
     },
     {
       name: 'memory',
       requested: requests.memoryBytes,
-      amountOf: (use: PodRequests) => use.memoryBytes,
+      amountOf: (usage: PodRequests) => usage.memoryBytes,
       capacity: capacityOf('memory'),
     },
   ];
   // If both cpu and memory are too large, Kubernetes names memory for Infeasible, but cpu for Deferred.
-  const tooLarge = resourceChecks.filter(({ requested, capacity }) => requested > capacity).at(-1);
-  if (tooLarge !== undefined) {
-    const { name, requested, capacity } = tooLarge;
+  const oversizedResource = resourceChecks.filter(({ requested, capacity }) => requested > capacity).at(-1);
+  if (oversizedResource !== undefined) {
+    const { name, requested, capacity } = oversizedResource;
     return infeasibleProblem(
       `Node didn't have enough capacity: ${name}, requested: ${requested}, capacity: ${capacity}`,
     );
   }
   for (const { name, requested, amountOf, capacity } of resourceChecks) {
-    const used = node.otherPodRequests.reduce((sum, use) => sum + amountOf(use), 0);
+    const used = node.otherPodRequests.reduce((sum, usage) => sum + amountOf(usage), 0);
     if (requested + used <= capacity) continue;
     const message = `Node didn't have enough resource: ${name}, requested: ${requested}, used: ${used}, capacity: ${capacity}`;
     return { reason: 'Deferred', message };
@@ -179,12 +179,12 @@ export function podRequestsOf({ spec }: Pod): PodRequests {
 }
 
 /** Pod-level resources are tracked as a pseudo-container with this name (KEP-5419). */
-const wholePod = '';
+const podLevelKey = '';
 
 const resizableContainers = ({ spec }: Pod): Container[] => [
   ...(spec?.containers ?? []),
   ...(spec?.initContainers ?? []),
-  ...(spec?.resources === undefined ? [] : [{ name: wholePod, resources: spec.resources }]),
+  ...(spec?.resources === undefined ? [] : [{ name: podLevelKey, resources: spec.resources }]),
 ];
 
 function amountsOf(pod: Pod): ReadonlyMap<string, Resources> {
@@ -204,7 +204,7 @@ function reportedAmounts(pod: Pod): ReadonlyMap<string, Resources> {
   );
   return new Map(
     resizableContainers(pod).map(({ name, resources = {} }) => {
-      if (name === wholePod) return [name, pod.status?.resources ?? resources];
+      if (name === podLevelKey) return [name, pod.status?.resources ?? resources];
       const { allocatedResources, resources: actuated } = statusesByName.get(name) ?? {};
       if (allocatedResources === undefined || actuated === undefined) return [name, resources];
       const { limits: _desired, ...otherFields } = resources;
@@ -229,7 +229,7 @@ function withAmounts(pod: Pod, amounts: ReadonlyMap<string, Resources>): Pod {
     ...pod,
     spec: {
       ...spec,
-      resources: amounts.get(wholePod),
+      resources: amounts.get(podLevelKey),
       containers: spec.containers.map(withAllocated),
       ...initContainersField,
     },

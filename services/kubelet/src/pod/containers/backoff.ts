@@ -24,10 +24,10 @@ export class Backoff {
     return this.#entries.get(key)?.delayMs ?? this.#baseMs;
   }
 
-  /** Returns the remaining wait after a failure at `sinceMs`, or 0 if the key never failed. */
-  remainingMs(key: string, sinceMs: number, nowMs: number): number {
+  /** Returns the remaining wait after a failure at `failedAtMs`, or 0 if the key never failed. */
+  remainingMs(key: string, failedAtMs: number, nowMs: number): number {
     const entry = this.#entries.get(key);
-    return entry === undefined ? 0 : Math.max(0, sinceMs + entry.delayMs - nowMs);
+    return entry === undefined ? 0 : Math.max(0, failedAtMs + entry.delayMs - nowMs);
   }
 
   /** Records another attempt, which doubles the delay. */

@@ -35,7 +35,7 @@ export class ContainerSteps {
   }
 
   /** Records that `run` is about to be stopped because this probe failed. */
-  unhealthy({ pod, container, containerState }: ContainerContext, run: ContainerStatus, kind: string, probe: Probe): void {
+  recordUnhealthy({ pod, container, containerState }: ContainerContext, run: ContainerStatus, kind: string, probe: Probe): void {
     const { failureThreshold = 3, periodSeconds = 10 } = probe;
     containerState.unhealthyRun = run.id;
     const subject = podSubject(pod);
@@ -65,7 +65,7 @@ export class ContainerSteps {
     const isExpected = run.interrupted === true || (isFinal && run.exitCode === 0);
     if (tracer === undefined || isExpected || containerState.crashedRun === run.id) return;
     containerState.crashedRun = run.id;
-    const [subject, trace] = [podSubject(pod), tracer.sampledRoot()];
+    const [subject, trace] = [podSubject(pod), tracer.newSampledContext()];
     const span = tracer.adopt('container exited', 'internal', trace, undefined);
     span?.set('k8s.object', keyOf(pod));
     span?.end();
@@ -89,7 +89,7 @@ export class ContainerSteps {
   }
 
   /** Records a container start. `previousRun` is the container's previous run. */
-  started(context: ContainerContext, previousRun: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
+  recordStart(context: ContainerContext, previousRun: ContainerStatus | undefined, verb: 'starts' | 'tries to start'): void {
     const { pod, container, containerState, podState } = context;
     if (pod.spec?.ephemeralContainers?.some(({ name }) => name === container.name)) return;
     const { backOffMs } = containerState;
@@ -179,9 +179,9 @@ function describeProbeWait({ spec }: Pod): StepWait | undefined {
     ...(startupProbe === undefined ? [] : [{ name: 'startupProbe', ...startupProbe }]),
     ...(readinessProbe === undefined ? [] : [{ name: 'readinessProbe', ...readinessProbe }]),
   ]);
-  const [slowest] = probes.sort((a, b) => (b.initialDelaySeconds ?? 0) - (a.initialDelaySeconds ?? 0));
-  if (slowest === undefined) return undefined;
-  const { name, initialDelaySeconds = 0, periodSeconds = 10 } = slowest;
+  const [slowestProbe] = probes.sort((a, b) => (b.initialDelaySeconds ?? 0) - (a.initialDelaySeconds ?? 0));
+  if (slowestProbe === undefined) return undefined;
+  const { name, initialDelaySeconds = 0, periodSeconds = 10 } = slowestProbe;
   return initialDelaySeconds > 0
     ? { setting: `${name}.initialDelaySeconds`, value: `${initialDelaySeconds} s`, kubernetes: '0 s' }
     : { setting: `${name}.periodSeconds`, value: `${periodSeconds} s`, kubernetes: '10 s' };

@@ -26,21 +26,21 @@ import { ConfigError, buildContainerEnv, type EnvSources, expandVariables } from
 import { formatGoDuration, graceMsOf, mountsOf } from '../spec.js';
 import type { PendingOperations } from '../starts.js';
 import type { StatusReporter } from '../status/report.js';
-import { terminationLogOf } from '../status/termination-message.js';
+import { terminationLogPathOf } from '../status/termination-message.js';
 import { withMachineLogs } from '../volumes/node-logs.adapter.js';
 import { makeSubPaths } from '../volumes/sub-path.adapter.js';
 import { makeTerminationLog } from '../volumes/volume-owner.adapter.js';
 import type { Backoff } from './backoff.js';
 import { ContainerSteps } from './container-steps.js';
 import { postStartTimeoutMs, runHook } from './hooks.js';
-import { ensureImages, unmetRetryMs } from './image-puller.js';
+import { ensureImages, dependencyRetryMs } from './image-puller.js';
 import { toLinuxContainerConfig } from './linux-config.js';
 import { shouldRestart } from './restart-policy.js';
 import type { PodStopper, PodStopperDependencies } from './stop.js';
 import { describeMissingCapabilities, notEnforcedReason, unenforcedSettings } from './unsupported.js';
 
 const terminationPathDefault = '/dev/termination-log';
-export const failureRetryMs = 5 * unmetRetryMs;
+export const failureRetryMs = 5 * dependencyRetryMs;
 
 export interface ContainerManagerDependencies {
   readonly world: World;
@@ -198,7 +198,7 @@ export class ContainerManager {
       imageKey,
     );
     if (pullRetryMs !== undefined) return pullRetryMs;
-    const span = this.#span('container start', context);
+    const span = this.#startSpan('container start', context);
     containerState.startMs = undefined;
     containerState.run = undefined;
     try {
@@ -206,22 +206,22 @@ export class ContainerManager {
       const id = await pendingOperations.run(() => runtime.CreateContainer(sandbox.id, config));
       recordEvent('Normal', 'Created', `Created container: ${container.name}`);
       const unenforcedLimits = runtime.UnenforcedPodLimits?.(sandbox.id) ?? [];
-      const unenforced = [
+      const unenforcedFeatures = [
         ...unenforcedSettings(this.#dependencies.world, pod, container, unenforcedLimits),
         ...describeMissingCapabilities(runtime.MissingCapabilities?.(id) ?? []),
       ];
-      if (unenforced.length > 0)
+      if (unenforcedFeatures.length > 0)
         recordEvent(
           'Warning',
           notEnforcedReason,
-          `Container ${container.name} runs without ${unenforced.join(', ')}`,
+          `Container ${container.name} runs without ${unenforcedFeatures.join(', ')}`,
         );
       containerState.startMs = this.#dependencies.tracer?.nowMs();
       await pendingOperations.run(() => runtime.StartContainer(id));
       containerState.actuated = container.resources ?? {};
       containerState.actuatedOfPod = pod.spec?.resources ?? {};
       span?.end();
-      this.#steps.started(context, previousRun, 'starts');
+      this.#steps.recordStart(context, previousRun, 'starts');
       recordEvent('Normal', 'Started', `Started container ${container.name}`);
       containerState.waiting = undefined;
       return (await this.#runPostStartHook(context, id)) ?? (await this.#startProbes(context, id));
@@ -229,7 +229,7 @@ export class ContainerManager {
       if (!(error instanceof ConfigError) && !(error instanceof RuntimeError)) throw error;
       span?.end(error);
       const reason = error instanceof ConfigError ? 'CreateContainerConfigError' : error.reason;
-      if (reason === 'RunContainerError') this.#steps.started(context, previousRun, 'tries to start');
+      if (reason === 'RunContainerError') this.#steps.recordStart(context, previousRun, 'tries to start');
       const isFinalFailure =
         reason === 'RunContainerError' && !shouldRestart(pod, container, { exitCode: startErrorExitCode });
       containerState.waiting = isFinalFailure ? undefined : { reason, message: error.message };
@@ -290,7 +290,7 @@ export class ContainerManager {
       ({ name }) => name === (sandbox.runtimeHandler ?? ''),
     );
     const mounts = mountsOf(container, pod.spec?.volumes ?? [], volumes, envs, handler?.features);
-    const hostPath = terminationLogOf(sandbox, container.name, attempt);
+    const hostPath = terminationLogPathOf(sandbox, container.name, attempt);
     if (hostPath === undefined) return mounts;
     const preparedMounts = await withMachineLogs(await makeSubPaths(container, mounts, volumes), sandbox);
     await makeTerminationLog(hostPath);
@@ -315,7 +315,7 @@ export class ContainerManager {
     this.#recordEvent(context, 'Normal', 'Killing', 'FailedPostStartHook');
     containerState.waiting = { reason: 'PostStartHookError', message: hookError };
     await this.#dependencies.runtime.StopContainer(containerId, graceMsOf(pod));
-    return unmetRetryMs;
+    return dependencyRetryMs;
   }
 
   /**
@@ -329,7 +329,7 @@ export class ContainerManager {
     } catch (error) {
       // A failed status query must not fail the start, which has succeeded. The next check repeats the query.
       if (!(error instanceof RuntimeError)) throw error;
-      return unmetRetryMs;
+      return dependencyRetryMs;
     }
   }
 
@@ -344,16 +344,16 @@ export class ContainerManager {
     containerState.probeTicksMs ??= new Map();
     const dependencies = {
       ...this.#dependencies,
-      ticksMs: containerState.probeTicksMs,
-      unhealthy: (message: string) => this.#recordEvent(context, 'Warning', 'Unhealthy', message),
-      span: () => this.#span('probe', context),
+      lastAttemptTimesMs: containerState.probeTicksMs,
+      onFailure: (message: string) => this.#recordEvent(context, 'Warning', 'Unhealthy', message),
+      span: () => this.#startSpan('probe', context),
       onVerdictChange: (trace?: Traceparent) => queue.add(`${pod.metadata.namespace}/${pod.metadata.name}`, trace),
     };
     const outcome = runProbes(dependencies, { container, containerId: run.id, podIp: sandbox.ip }, containerState.run);
     if (outcome.failed === undefined) return outcome.waitMs;
     const why = `Container ${container.name} failed ${outcome.failed} probe, will be restarted`;
     this.#recordEvent(context, 'Normal', 'Killing', why);
-    this.#steps.unhealthy(context, run, outcome.failed, outcome.probe);
+    this.#steps.recordUnhealthy(context, run, outcome.failed, outcome.probe);
     // A probe may have its own grace period (KEP-2238), which applies when the pod is not being deleted.
     const probeGraceSeconds = outcome.probe.terminationGracePeriodSeconds;
     const graceMs = probeGraceSeconds === undefined ? graceMsOf(pod) : probeGraceSeconds * 1000;
@@ -361,7 +361,7 @@ export class ContainerManager {
     return 0;
   }
 
-  #span(name: string, { pod, container, podState }: ContainerContext): Span | undefined {
+  #startSpan(name: string, { pod, container, podState }: ContainerContext): Span | undefined {
     return startPodSpan(this.#dependencies.tracer, name, pod, container.name, podState.trace);
   }
 

@@ -17,7 +17,7 @@ import type { Backoff } from './backoff.js';
 import { notEnforcedReason } from './unsupported.js';
 
 /** The retry delay while something that a container needs, such as its image or a volume, is missing. */
-export const unmetRetryMs = 1_000;
+export const dependencyRetryMs = 1_000;
 /**
  * The retry interval for pull policy Never. The image may be added to the node at any time, without a
  * notification.
@@ -32,7 +32,7 @@ const pullWaitMs = 2_000;
  * How long one sync waits for an image to be unpacked. After the third such wait, an Event reports the delay.
  */
 const unpackWaitMs = 2_000;
-const silentUnpackWaits = 2;
+const unpackWaitsBeforeEvent = 2;
 /** The times after the start of a pull at which events report its progress. */
 const progressDelaysMs = [10_000, 30_000, 60_000, 120_000, 300_000, 600_000, 1_200_000];
 
@@ -66,7 +66,7 @@ export async function ensureImage(
   if (reference === undefined) return neverPullRetryMs;
   const presence = await checkImagePresence(dependencies, image, containerState, policy);
   if (presence === 'unpacking') return 1;
-  if (presence === 'damaged') return unmetRetryMs * 5;
+  if (presence === 'damaged') return dependencyRetryMs * 5;
   if (presence === 'present' && policy !== 'Always') {
     recordEvent('Normal', 'Pulled', `Container image "${image}" already present on machine`);
     return undefined;
@@ -191,7 +191,7 @@ async function inspectImage(
   });
   if (imageStatus !== 'unpacking') return imageStatus;
   containerState.inspection = { image, result, waits: waits + 1 };
-  if (waits === silentUnpackWaits) {
+  if (waits === unpackWaitsBeforeEvent) {
     const message = `Unpacking image "${image}"`;
     containerState.waiting = { reason: 'ContainerCreating', message };
     recordEvent('Normal', 'Unpacking', message);
@@ -326,15 +326,15 @@ async function waitForPull(
   containerState.waiting = { reason: 'ErrImagePull', message: error.message };
   containerState.pullFailed = { atMs: world.clock.nowMs(), message: error.message };
   backoff.recordAttempt(backoffKey, world.clock.nowMs());
-  return unmetRetryMs;
+  return dependencyRetryMs;
 }
 
-function reportPull(dependencies: ImagePullerDependencies, name: string, image: Image, tookMs: number): void {
+function reportPull(dependencies: ImagePullerDependencies, name: string, image: Image, durationMs: number): void {
   const { sizeBytes, unreachable, isStandIn } = image;
   if (unreachable === undefined) {
-    const took = formatDuration(tookMs);
-    const size = sizeBytes === undefined ? '' : `. Image size: ${sizeBytes} bytes.`;
-    const message = `Successfully pulled image "${name}" in ${took} (${took} including waiting)${size}`;
+    const durationText = formatDuration(durationMs);
+    const sizeSuffix = sizeBytes === undefined ? '' : `. Image size: ${sizeBytes} bytes.`;
+    const message = `Successfully pulled image "${name}" in ${durationText} (${durationText} including waiting)${sizeSuffix}`;
     dependencies.recordEvent('Normal', 'Pulled', message);
     return;
   }
@@ -379,8 +379,8 @@ function formatProgress({
 
 /** Formats milliseconds as Go does: `532ms`, `2.1s`, `1m2.5s`. */
 export function formatDuration(ms: number): string {
-  const whole = Math.round(ms);
-  if (whole < 1000) return `${whole}ms`;
-  const minutes = Math.floor(whole / 60_000);
-  return `${minutes === 0 ? '' : `${minutes}m`}${(whole % 60_000) / 1000}s`;
+  const roundedMs = Math.round(ms);
+  if (roundedMs < 1000) return `${roundedMs}ms`;
+  const minutes = Math.floor(roundedMs / 60_000);
+  return `${minutes === 0 ? '' : `${minutes}m`}${(roundedMs % 60_000) / 1000}s`;
 }

@@ -43,10 +43,10 @@ export class PodStopper {
     const deadlineMs = world.clock.monotonicMs() + graceMs;
     const remainingGraceMs = () =>
       graceMs === 0 ? 0 : Math.max(remainingGraceMinMs, deadlineMs - world.clock.monotonicMs());
-    const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(({ name }) => name);
-    const regularContainers = [...runningContainers.values()].filter(({ name }) => !sidecars.includes(name));
+    const sidecarNames = (pod.spec?.initContainers ?? []).filter(isSidecar).map(({ name }) => name);
+    const regularContainers = [...runningContainers.values()].filter(({ name }) => !sidecarNames.includes(name));
     await Promise.all(regularContainers.map((containerRun) => this.stop(pod, containerRun, sandbox, graceMs)));
-    for (const name of sidecars.reverse()) {
+    for (const name of sidecarNames.reverse()) {
       const containerRun = runningContainers.get(name);
       if (containerRun !== undefined) await this.stop(pod, containerRun, sandbox, remainingGraceMs());
     }
@@ -60,7 +60,7 @@ export class PodStopper {
     const { world, runtime, log, recordEvent } = this.#dependencies;
     const container = containersOf(pod).find(({ name }) => name === containerRun.name);
     const hook = container?.lifecycle?.preStop;
-    const startedMs = world.clock.monotonicMs();
+    const startedAtMs = world.clock.monotonicMs();
     if (container !== undefined && hook !== undefined && graceMs > 0) {
       const hookTarget = { container, containerId: containerRun.id, podIp: sandbox.ip };
       const hookError = await runHook(this.#dependencies, hook, hookTarget, graceMs);
@@ -72,7 +72,7 @@ export class PodStopper {
         );
       }
     }
-    const remainingGraceMs = graceMs - (world.clock.monotonicMs() - startedMs);
+    const remainingGraceMs = graceMs - (world.clock.monotonicMs() - startedAtMs);
     const ranHook = hook !== undefined && graceMs > 0;
     await runtime.StopContainer(containerRun.id, ranHook ? Math.max(remainingGraceMinMs, remainingGraceMs) : graceMs);
   }

@@ -35,11 +35,11 @@ export function unenforcedSettings(
     securityContext: podContext,
     resourceClaims = [],
     schedulingGroup,
-    resources: shared,
+    resources: podLevelResources,
   } = pod.spec ?? {};
   const { securityContext: containerContext, resources, env = [] } = container;
   const { user, role, type, level } = containerContext?.seLinuxOptions ?? podContext?.seLinuxOptions ?? {};
-  const limits = { ...shared?.limits, ...resources?.limits };
+  const limits = { ...podLevelResources?.limits, ...resources?.limits };
   const settings = listRequestedSettings({
     // Ignore the empty `seLinuxOptions: {}` that many Helm charts have.
     'SELinux options': [user, role, type, level].some(Boolean),

@@ -35,11 +35,11 @@ const searchLengthMax = 2_048;
  */
 export function buildPodDns({ metadata, spec }: Pod, cluster: ClusterDns, hostResolvConf: string): PodDns {
   const { dnsPolicy = 'ClusterFirst', dnsConfig = {}, hostNetwork = false } = spec ?? {};
-  const usesCluster =
+  const usesClusterDns =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
   let baseConfig = parseResolvConf(hostResolvConf);
   if (dnsPolicy === 'None') baseConfig = { servers: [], searches: [], options: [] };
-  else if (usesCluster && cluster.servers.length > 0) {
+  else if (usesClusterDns && cluster.servers.length > 0) {
     const { domain } = cluster;
     const clusterSearches = [`${metadata.namespace ?? 'default'}.svc.${domain}`, `svc.${domain}`, domain];
     baseConfig = {
@@ -54,7 +54,7 @@ export function buildPodDns({ metadata, spec }: Pod, cluster: ClusterDns, hostRe
     searches: [...new Set([...baseConfig.searches, ...(dnsConfig.searches ?? [])])],
     options: mergeOptions(baseConfig.options, dnsConfig.options ?? []),
   };
-  return { ...withinLimits(mergedConfig), domain: cluster.domain };
+  return { ...applyResolverLimits(mergedConfig), domain: cluster.domain };
 }
 
 /**
@@ -91,7 +91,7 @@ function mergeOptions(
   return [...options.values()];
 }
 
-function withinLimits({ servers, searches, options }: DnsConfig) {
+function applyResolverLimits({ servers, searches, options }: DnsConfig) {
   const warnings: string[] = [];
   const nameservers = servers.slice(0, nameserversMax);
   if (nameservers.length < servers.length)

@@ -77,13 +77,13 @@ const variablePattern = /\$\$|\$\(([^()]*)\)/g;
 
 /** Replaces `$(VAR)` with the value from `env` and `$$` with `$`. Unknown variables stay as they are. */
 export function expandVariables(text: string, env: Readonly<Record<string, string>>): string {
-  return text.replace(variablePattern, (whole, name: string | undefined) =>
-    name === undefined ? '$' : ((Object.hasOwn(env, name) ? env[name] : undefined) ?? whole),
+  return text.replace(variablePattern, (matchedText, name: string | undefined) =>
+    name === undefined ? '$' : ((Object.hasOwn(env, name) ? env[name] : undefined) ?? matchedText),
   );
 }
 
 /** Returns the names that expandVariables looks up. */
-export function variablesIn(text: string): string[] {
+export function findVariableNames(text: string): string[] {
   return [...text.matchAll(variablePattern)].flatMap(([, name]) => name ?? []);
 }
 
@@ -96,7 +96,7 @@ export async function buildContainerEnv(
   container: Container,
   sources: EnvSources,
 ): Promise<Record<string, string>> {
-  const env = serviceEnv(pod, sources.services);
+  const env = buildServiceEnv(pod, sources.services);
   for (const envSource of container.envFrom ?? []) {
     const ref = envSource.configMapRef ?? envSource.secretRef;
     if (ref === undefined) continue;
@@ -215,7 +215,7 @@ export function resolveResourceFieldRef(
 }
 
 /** Returns the variables for the services that exist when the container starts (docker-links style). */
-export function serviceEnv(pod: Pod, services: readonly Service[]): Record<string, string> {
+export function buildServiceEnv(pod: Pod, services: readonly Service[]): Record<string, string> {
   const env: Record<string, string> = {};
   const linkedServices = services.filter(({ metadata }) => {
     const isApiService = metadata.namespace === 'default' && metadata.name === 'kubernetes';

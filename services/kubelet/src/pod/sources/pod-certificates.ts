@@ -50,22 +50,22 @@ export class PodCertificates implements CertificateSource {
 
   async get(pod: Pod, name: string, source: PodCertificateProjection): Promise<Credential | string> {
     const { uid = '' } = pod.metadata;
-    const slots = this.#statesByPodUid.get(uid) ?? new Map<string, CertificateState>();
-    const slot = slots.get(name) ?? {};
-    this.#statesByPodUid.set(uid, slots.set(name, slot));
+    const certificateStates = this.#statesByPodUid.get(uid) ?? new Map<string, CertificateState>();
+    const certificateState = certificateStates.get(name) ?? {};
+    this.#statesByPodUid.set(uid, certificateStates.set(name, certificateState));
     const nowMs = this.#dependencies.world.clock.nowMs();
     let problem = 'credential bundle is not issued yet';
     try {
-      const needsCertificate = slot.refusal === undefined && nowMs >= (slot.issuedCredential?.refreshAtMs ?? 0);
-      if (needsCertificate) await this.#syncRequest(pod, slot, source);
+      const needsCertificate = certificateState.refusal === undefined && nowMs >= (certificateState.issuedCredential?.refreshAtMs ?? 0);
+      if (needsCertificate) await this.#syncRequest(pod, certificateState, source);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = `while requesting a certificate: ${error.message}`;
     }
-    const { issuedCredential, refusal: message = problem } = slot;
+    const { issuedCredential, refusal: message = problem } = certificateState;
     if (issuedCredential === undefined) return message;
     // The pod keeps its old certificate, so that its containers are still probed and restarted.
-    if (slot.refusal !== undefined || nowMs >= issuedCredential.refreshAtMs + overdueAfterMs) {
+    if (certificateState.refusal !== undefined || nowMs >= issuedCredential.refreshAtMs + overdueAfterMs) {
       const reason = nowMs >= issuedCredential.expiresAtMs ? 'CertificateExpired' : 'CertificateOverdueForRefresh';
       this.#dependencies.events.record(pod, { type: 'Warning', reason, message });
     }
@@ -76,11 +76,11 @@ export class PodCertificates implements CertificateSource {
     this.#statesByPodUid.delete(uid);
   }
 
-  async #syncRequest(pod: Pod, slot: CertificateState, source: PodCertificateProjection): Promise<void> {
-    slot.nextKey ??= await generatePodKey(source.keyType);
-    const { key, stub } = slot.nextKey;
-    const request = (await this.#findRequest(pod, slot)) ?? (await this.#createRequest(pod, source, stub));
-    slot.requestName = request.metadata.name;
+  async #syncRequest(pod: Pod, certificateState: CertificateState, source: PodCertificateProjection): Promise<void> {
+    certificateState.nextKey ??= await generatePodKey(source.keyType);
+    const { key, stubRequest } = certificateState.nextKey;
+    const request = (await this.#findRequest(pod, certificateState)) ?? (await this.#createRequest(pod, source, stubRequest));
+    certificateState.requestName = request.metadata.name;
     const {
       conditions = [],
       certificateChain: chain = '',
@@ -89,16 +89,16 @@ export class PodCertificates implements CertificateSource {
     } = request.status ?? {};
     for (const { type, reason, message } of conditions) {
       if (type === 'Denied' || type === 'Failed')
-        slot.refusal = `PodCertificateRequest was permanently ${type.toLowerCase()}: reason="${reason}" message="${message}"`;
+        certificateState.refusal = `PodCertificateRequest was permanently ${type.toLowerCase()}: reason="${reason}" message="${message}"`;
       if (type !== 'Issued') continue;
-      slot.issuedCredential = {
+      certificateState.issuedCredential = {
         key,
         chain,
         refreshAtMs: Date.parse(beginRefreshAt),
         expiresAtMs: Date.parse(notAfter),
       };
-      slot.nextKey = undefined;
-      slot.requestName = undefined;
+      certificateState.nextKey = undefined;
+      certificateState.requestName = undefined;
     }
   }
 

@@ -31,13 +31,13 @@ const keyTypes: Readonly<Record<string, KeyType>> = {
   },
 };
 
-const tags = { integer: 0x02, bitString: 0x03, sequence: 0x30, attributes: 0xa0 };
+const derTags = { integer: 0x02, bitString: 0x03, sequence: 0x30, attributes: 0xa0 };
 
 export interface PodKey {
   /** PKCS #8, as PEM. */
   readonly key: string;
   /** A PKCS #10 request without a subject, which proves the possession of the key. DER in base64. */
-  readonly stub: string;
+  readonly stubRequest: string;
 }
 
 /**
@@ -45,16 +45,16 @@ export interface PodKey {
  * is done by hand, so that kubelets need not load an X.509 library.
  */
 export async function generatePodKey(keyType: string): Promise<PodKey> {
-  const type = keyTypes[keyType];
-  if (type === undefined) throw new Error(`the API has admitted the unknown key type ${keyType}`);
-  const { publicKey, privateKey } = await type.generate();
-  const [version, subject] = [encodeDer(tags.integer, Buffer.of(0)), encodeDer(tags.sequence)];
+  const keyAlgorithm = keyTypes[keyType];
+  if (keyAlgorithm === undefined) throw new Error(`the API has admitted the unknown key type ${keyType}`);
+  const { publicKey, privateKey } = await keyAlgorithm.generate();
+  const [version, subject] = [encodeDer(derTags.integer, Buffer.of(0)), encodeDer(derTags.sequence)];
   const keyInfo = publicKey.export({ type: 'spki', format: 'der' });
-  const requestInfo = encodeDer(tags.sequence, version, subject, keyInfo, encodeDer(tags.attributes));
-  const signature = encodeDer(tags.bitString, Buffer.of(0), sign(type.hash, requestInfo, privateKey));
+  const requestInfo = encodeDer(derTags.sequence, version, subject, keyInfo, encodeDer(derTags.attributes));
+  const signature = encodeDer(derTags.bitString, Buffer.of(0), sign(keyAlgorithm.hash, requestInfo, privateKey));
   return {
     key: privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
-    stub: encodeDer(tags.sequence, requestInfo, Buffer.from(type.algorithmHex, 'hex'), signature).toString('base64'),
+    stubRequest: encodeDer(derTags.sequence, requestInfo, Buffer.from(keyAlgorithm.algorithmHex, 'hex'), signature).toString('base64'),
   };
 }
 

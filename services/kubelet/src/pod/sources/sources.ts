@@ -29,7 +29,7 @@ export function createEnvSources(
   const { namespace = 'default' } = pod.metadata;
   const readConfigMap = (name: string) =>
     lastKnownSources.read(`configMap/${name}`, () => objects.configMap(namespace, name, knownSinceMs));
-  const secret = (name: string) =>
+  const readSecret = (name: string) =>
     lastKnownSources.read(`secret/${name}`, () => objects.secret(namespace, name, knownSinceMs));
   return {
     configMap: async (name) => {
@@ -37,12 +37,12 @@ export function createEnvSources(
       return configMapObject && (configMapObject.data ?? {});
     },
     secret: async (name) => {
-      const secretObject = await secret(name);
+      const secretObject = await readSecret(name);
       return secretObject && decodeSecretData(secretObject.data ?? {});
     },
     readFiles: async (kind, name) => {
       if (kind === 'secret') {
-        const secretObject = await secret(name);
+        const secretObject = await readSecret(name);
         return secretObject && valuesToBytes(secretObject.data ?? {}, 'base64');
       }
       const configMapObject = await readConfigMap(name);

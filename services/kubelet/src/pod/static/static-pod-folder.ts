@@ -13,7 +13,7 @@ import {
   podKind,
   timestamp,
   validate,
-  yamlNodes,
+  parseYamlNodes,
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
@@ -128,7 +128,7 @@ interface ParseContext {
 function parseStaticPod(text: string, context: ParseContext): Pod {
   const { world, warn } = context;
   const fileError = (field: string, reason: string) => {
-    const [rootNode] = yamlNodes(text);
+    const [rootNode] = parseYamlNodes(text);
     return new UserFileError({ line: rootNode && lineOfField(rootNode, field) }, reason);
   };
   const [object, secondObject] = parseManifests(text);

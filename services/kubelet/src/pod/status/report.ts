@@ -66,7 +66,7 @@ export class StatusReporter {
     const done = write.done
       .catch((error: unknown) => {
         // The write may have been executed, so the stored status is unknown.
-        podState.written = '';
+        podState.writtenStatus = '';
         this.#dependencies.log.debug(
           { pod: pod.metadata.name, error },
           'the status write failed; will retry',
@@ -91,7 +91,7 @@ export class StatusReporter {
         : await listRunsWithMessages(this.#dependencies, pod, podState, sandbox);
     const { world, nodeIp, nodeIpv6 } = this.#dependencies;
     const status = computePodStatus(pod, {
-      containers: viewsOf(pod, podState, runs),
+      containers: buildContainerViews(pod, podState, runs),
       podIp: sandbox?.ip,
       hostIp: nodeIp,
       additionalPodIps: sandbox?.additionalIps ?? [],
@@ -108,13 +108,13 @@ export class StatusReporter {
     const nowMs = world.clock.monotonicMs();
     const { slowWrite } = podState;
     if (slowWrite !== undefined) {
-      if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedMs >= outdatedWriteMs) slowWrite.abortController.abort();
+      if (slowWrite.statusJson !== statusJson && nowMs - slowWrite.startedAtMs >= outdatedWriteMs) slowWrite.abortController.abort();
       return undefined;
     }
     // The mirror Pod of a static pod was recreated and has no status yet.
-    const isNewMirror = pod.status?.podIP === undefined && podState.written !== undefined && isStaticPod(pod);
-    if (podState.written === statusJson && !isNewMirror && matchesApiStatus(pod, status)) return undefined;
-    const write = { statusJson, startedMs: nowMs, abortController: new AbortController() };
+    const isNewMirror = pod.status?.podIP === undefined && podState.writtenStatus !== undefined && isStaticPod(pod);
+    if (podState.writtenStatus === statusJson && !isNewMirror && matchesApiStatus(pod, status)) return undefined;
+    const write = { statusJson, startedAtMs: nowMs, abortController: new AbortController() };
     return { ...write, done: this.#patchStatus(pod, podState, status, write) };
   }
 
@@ -131,12 +131,12 @@ export class StatusReporter {
       const patch = { status: statusPatch(status) };
       const deadlineOption = isStaticPod(pod) ? { deadlineMs: staticPodWriteTimeoutMs } : {};
       const sentAtMs = tracer?.nowMs();
-      const updated = await client
+      const updatedPod = await client
         .for<Pod>(podKind)
         .patch(target, 'strategic', patch, { trace: podState.trace, signal: abortController.signal, ...deadlineOption });
       recordReadiness({ tracer, clock: world.clock }, { pod, podState }, status, sentAtMs);
-      podState.written = statusJson;
-      podState.writtenVersion = updated.metadata.resourceVersion;
+      podState.writtenStatus = statusJson;
+      podState.writtenVersion = updatedPod.metadata.resourceVersion;
     } catch (error) {
       if (!isNotFound(error)) throw error; // The pod was deleted; the informer will report it.
     }
@@ -144,11 +144,11 @@ export class StatusReporter {
 }
 
 /** Combines the runs of a pod's containers with the results of their probes and resizes. */
-export function viewsOf(pod: Pod, podState: PodSyncState, runs?: Runs): Map<string, ContainerView> {
+export function buildContainerViews(pod: Pod, podState: PodSyncState, runs?: Runs): Map<string, ContainerView> {
   const { outdatedRuns } = currentRoundOf(pod, podState, runs);
   return new Map(
     containersOf(pod).map((container) => {
-      const view = viewOf(container, podState, runs?.get(container.name) ?? []);
+      const view = buildContainerView(container, podState, runs?.get(container.name) ?? []);
       const isOutdated = outdatedRuns.some(({ name }) => name === container.name);
       return [
         container.name,
@@ -158,14 +158,14 @@ export function viewsOf(pod: Pod, podState: PodSyncState, runs?: Runs): Map<stri
   );
 }
 
-function viewOf(container: Container, podState: PodSyncState, runs: readonly ContainerStatus[]): ContainerView {
+function buildContainerView(container: Container, podState: PodSyncState, runs: readonly ContainerStatus[]): ContainerView {
   const containerState = podState.containers.get(container.name);
-  const verdict = (kind: ProbeKind, probe: object | undefined) =>
+  const probePasses = (kind: ProbeKind, probe: object | undefined) =>
     probe === undefined ||
     (containerState?.run?.id === runs[0]?.id &&
       containerState?.run?.counters.get(kind)?.counter.verdict === true);
   const isRunning = runs[0]?.state === 'CONTAINER_RUNNING';
-  const started = isRunning && verdict('startup', container.startupProbe);
+  const started = isRunning && probePasses('startup', container.startupProbe);
   const needsResize = chooseResizeStep(container, containerState?.actuated ?? container.resources ?? {}) !== 'none';
   return {
     runs,
@@ -174,6 +174,6 @@ function viewOf(container: Container, podState: PodSyncState, runs: readonly Con
     resizing: isRunning && (needsResize || containerState?.resizeError !== undefined),
     resizeError: containerState?.resizeError,
     started,
-    ready: started && verdict('readiness', container.readinessProbe),
+    ready: started && probePasses('readiness', container.readinessProbe),
   };
 }

@@ -3,7 +3,7 @@ import type { World } from '@kubelab/world';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
 import type { PodSyncState } from '../memory.js';
 import { containersOf } from '../spec.js';
-import { terminationLogOf, terminationMessage } from './termination-message.js';
+import { terminationLogPathOf, readTerminationMessage } from './termination-message.js';
 
 /**
  * The runs of a pod's containers, by container name, latest first. A run is one execution of a container, so
@@ -31,14 +31,14 @@ export async function listRunsWithMessages(
 ): Promise<Runs> {
   const runs = await listRuns(runtime, sandbox);
   const pendingEntries = containersOf(pod).map(async (container) => {
-    const withMessages = (runs.get(container.name) ?? []).map(async (run) => {
+    const runsWithMessages = (runs.get(container.name) ?? []).map(async (run) => {
       if (run.state !== 'CONTAINER_EXITED') return run;
-      const path = terminationLogOf(sandbox, container.name, run.attempt);
-      const message = podState.terminationMessages.get(run.id) ?? (await terminationMessage(world, container, run, path));
+      const path = terminationLogPathOf(sandbox, container.name, run.attempt);
+      const message = podState.terminationMessages.get(run.id) ?? (await readTerminationMessage(world, container, run, path));
       podState.terminationMessages.set(run.id, message);
       return { ...run, message: [run.message, message].filter((text) => text !== '').join(': ') };
     });
-    return [container.name, await Promise.all(withMessages)] as const;
+    return [container.name, await Promise.all(runsWithMessages)] as const;
   });
   return new Map(await Promise.all(pendingEntries));
 }

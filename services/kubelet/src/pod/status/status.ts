@@ -64,7 +64,7 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
   const phase = computePodPhase(pod, view, isPodInitialized);
   const isTerminal = phase === 'Succeeded' || phase === 'Failed';
   const waitingReason = isPodInitialized ? 'ContainerCreating' : 'PodInitializing';
-  const statuses = appContainers.map((container) =>
+  const appStatuses = appContainers.map((container) =>
     computeContainerStatus(container, view.containers.get(container.name), waitingReason),
   );
   const initStatuses = initContainers.map((container) =>
@@ -75,8 +75,8 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
     ...computeContainerStatus(container, view.containers.get(container.name), 'ContainerCreating'),
     ready: false,
   }));
-  const sidecars = initStatuses.filter((_, index) => initContainers[index] !== undefined && isSidecar(initContainers[index]));
-  const unready = [...sidecars, ...statuses].filter((status) => !status.ready).map((status) => status.name);
+  const sidecarStatuses = initStatuses.filter((_, index) => initContainers[index] !== undefined && isSidecar(initContainers[index]));
+  const unreadyNames = [...sidecarStatuses, ...appStatuses].filter((status) => !status.ready).map((status) => status.name);
   const incompleteInitNames = initContainers
     .filter((container) => !isInitialized(container, view.containers.get(container.name)))
     .map((container) => container.name);
@@ -85,8 +85,8 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
       ? { reason: 'PodCompleted' }
       : isTerminal
         ? { reason: 'PodFailed' }
-        : { reason: 'ContainersNotReady', message: `containers with unready status: [${unready.join(' ')}]` };
-  const containersProblem = unready.length === 0 && !isTerminal ? undefined : notReadyReason;
+        : { reason: 'ContainersNotReady', message: `containers with unready status: [${unreadyNames.join(' ')}]` };
+  const containersProblem = unreadyNames.length === 0 && !isTerminal ? undefined : notReadyReason;
   const podProblem = containersProblem ?? findReadinessGateProblem(pod);
   // Nothing is started in the sandbox of a pod that has terminated (KEP-3085).
   const hasSandbox = view.podIp !== undefined && !isTerminal;
@@ -124,7 +124,7 @@ export function computePodStatus(pod: Pod, view: PodView): PodStatus {
       : { podIP: view.podIp, podIPs: addressList(view.podIp, view.additionalPodIps) }),
     startTime: previousStatus.startTime ?? timestamp(view.nowMs),
     ...(initContainers.length === 0 ? {} : { initContainerStatuses: initStatuses }),
-    containerStatuses: statuses,
+    containerStatuses: appStatuses,
     ...(ephemeralStatuses.length === 0 ? {} : { ephemeralContainerStatuses: ephemeralStatuses }),
   };
 }
@@ -138,8 +138,8 @@ function disruptionConditionsOf({ failure }: PodView): PodCondition[] {
 
 function restartConditionOf({ isRestartingAll }: PodView, fallbackReason: { reason?: string }): PodCondition {
   const message = 'container exited with restart policy rule';
-  const started = { status: 'True', reason: 'RestartAllContainersStarted', message };
-  return buildCondition('AllContainersRestarting', isRestartingAll ? started : fallbackReason);
+  const restartingFields = { status: 'True', reason: 'RestartAllContainersStarted', message };
+  return buildCondition('AllContainersRestarting', isRestartingAll ? restartingFields : fallbackReason);
 }
 
 /** Returns the allocated and the actuated amounts of a pod that sets pod-level resources (KEP-5419). */
@@ -228,8 +228,8 @@ function buildCondition(
 function withTransitionTimes(conditions: readonly PodCondition[], pod: Pod, nowMs: number): PodCondition[] {
   return conditions.map((newCondition) => {
     const previousCondition = pod.status?.conditions?.find(({ type }) => type === newCondition.type);
-    const since = previousCondition?.status === newCondition.status ? previousCondition.lastTransitionTime : undefined;
-    return { ...newCondition, ...observedGenerationOf(pod), lastTransitionTime: since ?? timestamp(nowMs) };
+    const transitionTime = previousCondition?.status === newCondition.status ? previousCondition.lastTransitionTime : undefined;
+    return { ...newCondition, ...observedGenerationOf(pod), lastTransitionTime: transitionTime ?? timestamp(nowMs) };
   });
 }
 
@@ -248,8 +248,8 @@ function computePodPhase(pod: Pod, view: PodView, isPodInitialized: boolean): st
   if (runs.some((run) => run === undefined || run.state === 'CONTAINER_CREATED')) return 'Pending';
   const exitedRuns = runs.filter((run) => run?.state === 'CONTAINER_EXITED');
   // The pod stays Running until its sidecars, which stop last, have exited too.
-  const sidecars = (pod.spec?.initContainers ?? []).filter(isSidecar).map(latestRunOf);
-  const hasRunningSidecar = sidecars.some((run) => run?.state === 'CONTAINER_RUNNING');
+  const sidecarRuns = (pod.spec?.initContainers ?? []).filter(isSidecar).map(latestRunOf);
+  const hasRunningSidecar = sidecarRuns.some((run) => run?.state === 'CONTAINER_RUNNING');
   if (hasRunningSidecar || exitedRuns.length < runs.length) return 'Running';
   const willRestart = (container: Container) => {
     const run = latestRunOf(container);

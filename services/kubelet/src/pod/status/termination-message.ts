@@ -15,7 +15,7 @@ const logLinesMax = 80;
  * Returns the host path of the file that is mounted at terminationMessagePath, or undefined for a runtime
  * without files.
  */
-export function terminationLogOf(sandbox: PodSandbox, containerName: string, attempt: number): string | undefined {
+export function terminationLogPathOf(sandbox: PodSandbox, containerName: string, attempt: number): string | undefined {
   return sandbox.directory === '' ? undefined : `${sandbox.directory}/termination-log/${containerName}_${attempt}`;
 }
 
@@ -23,15 +23,15 @@ export function terminationLogOf(sandbox: PodSandbox, containerName: string, att
  * Returns the content of an exited container's termination log. Falls back to the tail of the container log
  * if the file is empty, the container failed, and the policy is FallbackToLogsOnError.
  */
-export async function terminationMessage(
+export async function readTerminationMessage(
   world: World,
   container: Pick<Container, 'terminationMessagePolicy'>,
   run: ContainerStatus,
   path: string | undefined,
 ): Promise<string> {
-  const written = path === undefined ? '' : await readMessageFile(world, path);
+  const fileMessage = path === undefined ? '' : await readMessageFile(world, path);
   const fallsBackToLogs = container.terminationMessagePolicy === 'FallbackToLogsOnError' && run.exitCode !== 0;
-  if (written !== '' || !fallsBackToLogs || run.logPath === '') return written;
+  if (fileMessage !== '' || !fallsBackToLogs || run.logPath === '') return fileMessage;
   const tail = new TextEncoder().encode(await readLogTail(world, run.logPath, logLinesMax));
   return new TextDecoder().decode(tail.subarray(-logBytesMax));
 }

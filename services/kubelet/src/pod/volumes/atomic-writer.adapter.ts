@@ -26,7 +26,7 @@ import { changeOwner, makeFolder, systemCodeOf } from './volume-owner.adapter.js
  * File ownership is set before the files become visible. With `gid`, the pod's fsGroup, everything belongs to
  * that group, which may read it. If no file changed, nothing is written.
  */
-export async function writePayload(
+export async function writeVolumeFiles(
   directory: string,
   files: VolumeFiles,
   { gid, nowIso }: { readonly gid: number | undefined; readonly nowIso: string },
@@ -41,8 +41,8 @@ export async function writePayload(
   // Change the group first: everything below a folder with the setgid bit inherits its group.
   await changeOwner(directory, { uid: undefined, gid });
   await chmod(directory, folderMode);
-  const stamp = nowIso.slice(0, 19).replace(/[-T:]/g, '_');
-  const newFolder = await mkdtemp(join(directory, `..${stamp}.`));
+  const folderTimestamp = nowIso.slice(0, 19).replace(/[-T:]/g, '_');
+  const newFolder = await mkdtemp(join(directory, `..${folderTimestamp}.`));
   try {
     await chmod(newFolder, folderMode);
     for (const [path, { data: bytes, mode, uid }] of files) {

@@ -16,7 +16,7 @@ interface Context {
 }
 
 /** Returns the certificates of the selected ClusterTrustBundles, without duplicates (KEP-3257). */
-export async function trustAnchors(
+export async function readTrustAnchors(
   { name, signerName, labelSelector, optional }: ClusterTrustBundleProjection,
   { sources, fail }: Context,
 ): Promise<string> {

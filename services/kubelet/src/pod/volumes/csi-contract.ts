@@ -29,7 +29,7 @@ export interface CsiRequest {
   readonly volume: Volume;
   /** The PVC and its bound PersistentVolume. Undefined for an inline volume. */
   readonly binding?: { readonly claim: PersistentVolumeClaim; readonly volume: PersistentVolume };
-  readonly token: EnvSources['serviceAccountToken'];
+  readonly requestToken: EnvSources['serviceAccountToken'];
   /** Whether containers may already use this folder. */
   readonly isInUse?: ((path: string) => Promise<boolean>) | undefined;
 }

@@ -10,8 +10,8 @@ import type { Allocatable } from '../sources/env.js';
  * A tmpfs that every user may write to. Linux always has it; on other systems
  * emptyDirChecks of medium Memory are on disk.
  */
-const sharedMemory = '/dev/shm';
-const memoryDirectoryOf = (uid: string) => `${sharedMemory}/kubelab-${uid}`;
+const sharedMemoryPath = '/dev/shm';
+const memoryDirectoryOf = (uid: string) => `${sharedMemoryPath}/kubelab-${uid}`;
 
 /** Returns the directory of a pod's emptyDir, or undefined for an unsupported medium (huge pages). */
 export async function emptyDirPathOf(
@@ -21,7 +21,7 @@ export async function emptyDirPathOf(
 ): Promise<string | undefined> {
   const { medium = '' } = emptyDir ?? {};
   if (medium !== '' && medium !== 'Memory') return undefined;
-  const isInMemory = medium === 'Memory' && (await disk.exists(sharedMemory));
+  const isInMemory = medium === 'Memory' && (await disk.exists(sharedMemoryPath));
   return isInMemory ? `${memoryDirectoryOf(uid)}/${name}` : `${directory}/volumes/${name}`;
 }
 

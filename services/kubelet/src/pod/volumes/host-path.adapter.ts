@@ -33,13 +33,13 @@ export async function checkHostPath(path: string, type: string): Promise<string 
  * Otherwise all nodes on the machine would share the new directory, and a pod would see the same data on
  * every node.
  */
-export async function separateHostPath(path: string, type: string, nodeDirectory: string): Promise<string> {
+export async function redirectHostPath(path: string, type: string, nodeDirectory: string): Promise<string> {
   if (!['', 'DirectoryOrCreate'].includes(type) || (await stat(path).catch(ignoreMissing))) return path;
   const root = join(nodeDirectory, 'host-paths');
-  const separate = join(root, join('/', path));
+  const nodePath = join(root, join('/', path));
   await makeFolder(root, 0o700);
-  await makeFolder(separate);
-  return separate;
+  await makeFolder(nodePath);
+  return nodePath;
 }
 
 /**
@@ -66,8 +66,8 @@ async function makeParentPrivate(parent: string): Promise<boolean> {
   // Migrate volumes that older kubelet versions created to mode 0777. Such volumes have the parent's former
   // mode; any other mode was set by a pod and is kept.
   for (const name of entryNames) {
-    const volume = await lstat(join(parent, name)).catch(ignoreMissing);
-    if (volume?.uid === uid && volume.mode === mode) await chmod(join(parent, name), 0o777);
+    const volumeStats = await lstat(join(parent, name)).catch(ignoreMissing);
+    if (volumeStats?.uid === uid && volumeStats.mode === mode) await chmod(join(parent, name), 0o777);
   }
   return true;
 }

@@ -123,16 +123,16 @@ function linkPathsOf({ namespace, name: pod, uid }: PodSandbox, { id, name, atte
  * false if the log has just been removed.
  */
 async function replaceLink(file: string, path: string): Promise<boolean> {
-  const temporary = `${dirname(path)}/.new`;
+  const temporaryPath = `${dirname(path)}/.new`;
   await makeFolder(dirname(path));
-  await rm(temporary, { force: true });
+  await rm(temporaryPath, { force: true });
   try {
     if ((await lstat(file)).ino === (await lstat(path).catch(ignoreMissing))?.ino) return true;
-    await link(file, temporary);
+    await link(file, temporaryPath);
   } catch (error) {
     return ignoreMissing(error) ?? false;
   }
-  await rename(temporary, path);
+  await rename(temporaryPath, path);
   return true;
 }
 

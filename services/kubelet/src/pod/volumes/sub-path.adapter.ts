@@ -31,14 +31,14 @@ export async function makeSubPaths(
       new ConfigError(
         `failed to prepare subPath for volumeMount "${name}" of container "${containerName}": ${reason}`,
       );
-    const volume = await realpath(directory);
+    const volumePath = await realpath(directory);
     const { path: realPath, exists } = await resolveLinks(hostPath).catch((error) => {
       throw subPathError(messageOf(error));
     });
-    const path = relative(volume, realPath);
+    const path = relative(volumePath, realPath);
     if (path === '..' || path.startsWith('../')) throw subPathError('it points outside the volume');
     if (!exists)
-      await makeFolders(volume, path).catch((error) => {
+      await makeFolders(volumePath, path).catch((error) => {
         throw subPathError(messageOf(error));
       });
     // Pass the unresolved `directory`, which is resolved again when the container starts. It may be the link
@@ -63,12 +63,12 @@ async function resolveLinks(path: string): Promise<{ readonly path: string; read
  * parent and without following links. So a container cannot escape from the volume by replacing a folder with
  * a link meanwhile.
  */
-async function makeFolders(volume: string, path: string): Promise<void> {
+async function makeFolders(volumePath: string, path: string): Promise<void> {
   if (process.platform !== 'linux') {
-    await mkdir(join(volume, path), { recursive: true });
+    await mkdir(join(volumePath, path), { recursive: true });
     return;
   }
-  let folder = await open(volume, constants.O_DIRECTORY);
+  let folder = await open(volumePath, constants.O_DIRECTORY);
   try {
     const mode = (await folder.stat()).mode & 0o7777;
     for (const name of path.split('/')) {

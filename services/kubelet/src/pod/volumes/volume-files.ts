@@ -1,6 +1,6 @@
 import { ApiError, type Pod, type Volume, type VolumeProjection } from '@kubelab/api';
 import { type ConfigError, type EnvSources, resolveFieldRef, resolveResourceFieldRef } from '../sources/env.js';
-import { buildCredentialFiles, trustAnchors } from './certificate-files.js';
+import { buildCredentialFiles, readTrustAnchors } from './certificate-files.js';
 import { effectiveOwner, volumeOwnerOf } from './volume-owner.adapter.js';
 
 /** A file that the kubelet writes to a volume. */
@@ -30,7 +30,7 @@ interface KeyMapping {
 const defaultFileMode = 0o644;
 
 /** Returns the files that the kubelet writes to the volume, or undefined for other types of volumes. */
-export async function volumeFiles(
+export async function buildVolumeFiles(
   volume: Volume,
   dependencies: Omit<SourceContext, 'defaultMode'>,
 ): Promise<VolumeFiles | undefined> {
@@ -57,7 +57,7 @@ export async function volumeFiles(
     else if (source.serviceAccountToken !== undefined)
       files.set(
         source.serviceAccountToken.path,
-        await tokenFile(source.serviceAccountToken, projectedContext),
+        await fetchTokenFile(source.serviceAccountToken, projectedContext),
       );
     else await addCertificates(files, `${volume.name}/${index}`, source, projectedContext);
   }
@@ -122,7 +122,7 @@ function toCredentialFile(text: string, { pod, defaultMode }: SourceContext): Vo
   return { data: new TextEncoder().encode(text), mode, uid: effectiveOwner(owner).uid };
 }
 
-async function tokenFile(
+async function fetchTokenFile(
   source: { readonly audience?: string; readonly expirationSeconds?: number },
   context: SourceContext,
 ): Promise<VolumeFile> {
@@ -142,7 +142,7 @@ async function addCertificates(
 ): Promise<void> {
   const addFile = (path: string, text: string) => files.set(path, toCredentialFile(text, context));
   try {
-    if (clusterTrustBundle) addFile(clusterTrustBundle.path, await trustAnchors(clusterTrustBundle, context));
+    if (clusterTrustBundle) addFile(clusterTrustBundle.path, await readTrustAnchors(clusterTrustBundle, context));
     if (podCertificate) for (const file of await buildCredentialFiles(slot, podCertificate, context)) addFile(...file);
   } catch (error) {
     throw error instanceof ApiError ? context.fail(error.message) : error;

@@ -30,9 +30,9 @@ export interface VolumeOwner {
 export function volumeOwnerOf({ spec }: Pod): VolumeOwner {
   const { runAsUser, fsGroup } = spec?.securityContext ?? {};
   const containers = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])];
-  const users = new Set(containers.map(({ securityContext }) => securityContext?.runAsUser ?? runAsUser));
-  const [uid] = users;
-  return { uid: users.size === 1 ? uid : undefined, gid: fsGroup };
+  const userIds = new Set(containers.map(({ securityContext }) => securityContext?.runAsUser ?? runAsUser));
+  const [uid] = userIds;
+  return { uid: userIds.size === 1 ? uid : undefined, gid: fsGroup };
 }
 
 /** Returns `owner`, or undefined ids if the kubelet lacks the privilege to chown files. */
@@ -102,8 +102,8 @@ export async function makeTerminationLog(path: string): Promise<void> {
  * policy OnRootMismatch repeats an interrupted change.
  */
 export async function applyFsGroup(directory: string, gid: number, policy: string): Promise<void> {
-  const top = await stat(directory);
-  if (policy === 'OnRootMismatch' && top.gid === gid && (top.mode & 0o2770) === 0o2770) return;
+  const rootStats = await stat(directory);
+  if (policy === 'OnRootMismatch' && rootStats.gid === gid && (rootStats.mode & 0o2770) === 0o2770) return;
   await applyFsGroupRecursively(Buffer.from(`${directory}/.`), gid);
 }
 

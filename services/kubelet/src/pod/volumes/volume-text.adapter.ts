@@ -12,13 +12,13 @@ const fileBytesMax = 2 ** 20;
 export async function readVolumeText(directory: string, path: string): Promise<string | undefined> {
   const readError = (reason: string) => new ConfigError(`cannot read the file "${path}": ${reason}`);
   try {
-    const volume = await realpath(directory);
+    const volumePath = await realpath(directory);
     const requireInVolume = (realPath: string) => {
-      if (!realPath.startsWith(`${volume}/`)) throw readError('it points outside the volume');
+      if (!realPath.startsWith(`${volumePath}/`)) throw readError('it points outside the volume');
       return realPath;
     };
     const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
-    const file = await open(requireInVolume(await realpath(`${volume}/${path}`)), flags);
+    const file = await open(requireInVolume(await realpath(`${volumePath}/${path}`)), flags);
     try {
       // Check the opened file again: a running container may have replaced a folder with a symlink since
       // realpath().

@@ -13,12 +13,12 @@ import type { World } from '@kubelab/world';
 import { type PodSandbox, RuntimeError } from '../../runtime/cri.js';
 import { ConfigError, type EnvSources } from '../sources/env.js';
 import { isWrittenByKubelet } from '../spec.js';
-import { writePayload } from './atomic-writer.adapter.js';
+import { writeVolumeFiles } from './atomic-writer.adapter.js';
 import type { CsiRequest, CsiVolumes } from './csi-contract.js';
 import { emptyDirPathOf, memoryVolumeBytes, mountMemoryVolume } from './empty-dir.adapter.js';
-import { checkHostPath, makeProvisionedFolder, separateHostPath } from './host-path.adapter.js';
+import { checkHostPath, makeProvisionedFolder, redirectHostPath } from './host-path.adapter.js';
 import { redirectLogPath } from './node-logs.adapter.js';
-import { volumeFiles } from './volume-files.js';
+import { buildVolumeFiles } from './volume-files.js';
 import {
   applyFsGroup,
   effectiveOwner,
@@ -97,12 +97,12 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
   if (volume.csi !== undefined) return setUpCsi({ volume }, context);
   if (emptyDir !== undefined) return setUpEmptyDir(volume, context);
   const owner = effectiveOwner(volumeOwnerOf(pod));
-  const files = await volumeFiles(volume, context);
+  const files = await buildVolumeFiles(volume, context);
   if (files === undefined) {
     const kind = Object.keys(volume).filter((key) => key !== 'name');
     throw fail(`this kind of volume is not supported: ${kind.join(', ')}`);
   }
-  await writePayload(directory, files, { gid: owner.gid, nowIso: timestamp(world.clock.nowMs()) });
+  await writeVolumeFiles(directory, files, { gid: owner.gid, nowIso: timestamp(world.clock.nowMs()) });
   await makeNestedMountPoints(world, pod, volume.name, directory);
   return directory;
 }
@@ -110,7 +110,7 @@ async function setUpVolume(volume: Volume, context: VolumeContext): Promise<stri
 function setUpCsi(volume: Pick<CsiRequest, 'volume' | 'binding'>, context: VolumeContext): Promise<string> {
   const { pod, csi, sources, isInUse, fail } = context;
   if (csi === undefined) throw fail('this kind of volume is not supported: csi');
-  return csi.setUp({ ...volume, pod, isInUse, token: (source) => sources.serviceAccountToken(source) });
+  return csi.setUp({ ...volume, pod, isInUse, requestToken: (source) => sources.serviceAccountToken(source) });
 }
 
 async function setUpEmptyDir(volume: Volume, context: VolumeContext): Promise<string> {
@@ -166,7 +166,7 @@ async function setUpHostPath(requestedPath: string, type: string, context: Volum
   const { world, sandbox, fail } = context;
   // A sandbox's directory is `pods/UID` in the node's data directory.
   const path = world.isStrict
-    ? await separateHostPath(requestedPath, type, `${sandbox.directory}/../..`)
+    ? await redirectHostPath(requestedPath, type, `${sandbox.directory}/../..`)
     : requestedPath;
   const problem = await checkHostPath(path, type);
   if (problem !== undefined) throw fail(problem);

@@ -52,26 +52,26 @@ export function readyDelayMsOf(annotations: Annotations, container: string): num
 
 /** Returns the settings of one run of a container. Invalid annotations are ignored. */
 export function lifecycleOf(annotations: Annotations, container: string, attempt: number): HollowLifecycle {
-  const setting = (key: string) => readHollowSetting(annotations, key, container);
-  const readDurationMs = (key: string) => parsePeriodMs(setting(key) ?? '');
+  const readSetting = (key: string) => readHollowSetting(annotations, key, container);
+  const readDurationMs = (key: string) => parsePeriodMs(readSetting(key) ?? '');
   const readInteger = (key: string) => {
-    const text = setting(key);
+    const text = readSetting(key);
     return text !== undefined && /^\d{1,6}$/.test(text) ? Number(text) : undefined;
   };
   const failureCount = readInteger('failures');
   const isFailingRun = failureCount !== undefined && attempt < failureCount;
   const exitCode =
     failureCount === undefined ? (readInteger('exit-code') ?? 0) : isFailingRun ? (readInteger('exit-code') ?? 1) : 0;
-  const isOomKilled = setting('oom-killed') === 'true' && (failureCount === undefined || isFailingRun);
+  const isOomKilled = readSetting('oom-killed') === 'true' && (failureCount === undefined || isFailingRun);
   return {
     // A run that is meant to fail needs a finite duration.
     runMs: readDurationMs('run-duration') ?? (isFailingRun || isOomKilled ? 1_000 : Number.POSITIVE_INFINITY),
     exitCode: isOomKilled ? 137 : exitCode,
     isOomKilled,
-    log: setting('log') ?? 'This container is simulated and runs no program.',
+    log: readSetting('log') ?? 'This container is simulated and runs no program.',
     readyMs: readyDelayMsOf(annotations, container),
     stopMs: readDurationMs('stop-delay') ?? 0,
-    cpuNanoCores: Math.round(quantityValue(setting('cpu-usage')) * 1e9),
-    memoryBytes: Math.round(quantityValue(setting('memory-usage'))),
+    cpuNanoCores: Math.round(quantityValue(readSetting('cpu-usage')) * 1e9),
+    memoryBytes: Math.round(quantityValue(readSetting('memory-usage'))),
   };
 }

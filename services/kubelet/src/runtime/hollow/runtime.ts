@@ -59,7 +59,7 @@ export class HollowRuntime implements SimulatedRuntime {
   async RunPodSandbox(config: PodSandboxConfig): Promise<PodSandbox> {
     const existingSandbox = this.#sandboxes.get(config.uid);
     if (existingSandbox === undefined)
-      return this.#addSandbox(config, config.hostNetwork ? this.#options.nodeIp : this.#takeAddress());
+      return this.#addSandbox(config, config.hostNetwork ? this.#options.nodeIp : this.#allocateAddress());
     if (!deepEqual(existingSandbox.sandbox.annotations, config.annotations))
       this.#reconfigure(existingSandbox, config.annotations);
     return existingSandbox.sandbox;
@@ -88,7 +88,7 @@ export class HollowRuntime implements SimulatedRuntime {
     return sandbox;
   }
 
-  #takeAddress(): string {
+  #allocateAddress(): string {
     const { podCidr } = this.#options;
     const index = nextFreeAddressIndex(podCidr, this.#usedAddresses, this.#lastAddressIndex);
     const address = index === undefined ? undefined : addressAt(podCidr, index);

@@ -17,10 +17,10 @@ export interface WheelEntry {
  */
 export class TimingWheel {
   readonly #world: World;
-  readonly #spokes = new Map<number, Set<() => void>>();
+  readonly #buckets = new Map<number, Set<() => void>>();
   #timer: Timer | undefined;
   #lastTick: number;
-  #stopped = false;
+  #isStopped = false;
 
   constructor(world: World) {
     this.#world = world;
@@ -28,17 +28,17 @@ export class TimingWheel {
   }
 
   schedule(delayMs: number, callback: () => void): WheelEntry {
-    if (this.#stopped) return { cancel: () => {} };
-    if (this.#spokes.size === 0) this.#lastTick = this.#currentTick();
+    if (this.#isStopped) return { cancel: () => {} };
+    if (this.#buckets.size === 0) this.#lastTick = this.#currentTick();
     const dueAtMs = this.#world.clock.monotonicMs() + Math.max(0, delayMs);
     const tick = Math.max(this.#lastTick + 1, Math.ceil(dueAtMs / tickMs));
-    const spoke = this.#spokes.get(tick) ?? new Set();
-    this.#spokes.set(tick, spoke);
+    const bucket = this.#buckets.get(tick) ?? new Set();
+    this.#buckets.set(tick, bucket);
     // Wrap the callback, so that the same function can be scheduled twice for one tick.
     const entry = () => callback();
-    spoke.add(entry);
+    bucket.add(entry);
     this.#timer ??= this.#world.timers.setInterval(() => this.#runDueCallbacks(), tickMs);
-    return { cancel: () => void spoke.delete(entry) };
+    return { cancel: () => void bucket.delete(entry) };
   }
 
   sleep(delayMs: number): Promise<void> {
@@ -47,10 +47,10 @@ export class TimingWheel {
 
   /** Cancels all entries. Promises of sleep() never resolve after this. */
   stop(): void {
-    this.#stopped = true;
+    this.#isStopped = true;
     this.#timer?.cancel();
     this.#timer = undefined;
-    this.#spokes.clear();
+    this.#buckets.clear();
   }
 
   #currentTick(): number {
@@ -58,13 +58,13 @@ export class TimingWheel {
   }
 
   #runDueCallbacks(): void {
-    for (const currentTick = this.#currentTick(); this.#lastTick < currentTick && this.#spokes.size > 0; ) {
+    for (const currentTick = this.#currentTick(); this.#lastTick < currentTick && this.#buckets.size > 0; ) {
       this.#lastTick += 1;
-      const spoke = this.#spokes.get(this.#lastTick);
-      this.#spokes.delete(this.#lastTick);
-      for (const callback of spoke ?? []) callback();
+      const bucket = this.#buckets.get(this.#lastTick);
+      this.#buckets.delete(this.#lastTick);
+      for (const callback of bucket ?? []) callback();
     }
-    if (this.#spokes.size > 0) return;
+    if (this.#buckets.size > 0) return;
     this.#timer?.cancel();
     this.#timer = undefined;
   }

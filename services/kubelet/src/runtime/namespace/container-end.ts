@@ -99,6 +99,6 @@ export async function observeExit(
     interrupted,
     ...(failedOnUnmappedId ? { endMessage: singleIdMessage(config) } : {}),
   };
-  await inventory.save(id, exitedFile);
+  await inventory.saveContainer(id, exitedFile);
   return exitedFile;
 }

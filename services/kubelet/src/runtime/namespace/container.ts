@@ -19,12 +19,12 @@ import { type Bundle, type MonitorDependencies, buildRunCommand, runtimeStateNam
 import type { SandboxFile } from './records.js';
 import { rootfsName, planRootfs } from './rootfs.js';
 import { shmPathOf } from './sandbox.js';
-import { seccompProfileOf } from './seccomp.js';
+import { loadSeccompProfile } from './seccomp.js';
 import { runScriptFile } from './shell.js';
 import { capabilitiesOf, needsNestedUserNamespace, buildOciSpec, userNamespacePath } from './spec.js';
 import { assertIdsExist, resolveIdentity } from './user.js';
 import { firstHostIdOf } from './user-namespace.js';
-import { podFileNames, volumeMounts } from './volume-mounts.js';
+import { podFileNames, planVolumeMounts } from './volume-mounts.js';
 
 /** A timeout that is long enough for the largest image on a slow disk. */
 const copyTimeoutMs = 1_800_000;
@@ -79,7 +79,7 @@ export async function prepareContainer(
   const image = await node.images.findLocal(config.image);
   if (image === undefined) throw new RuntimeError(`image "${config.image}" is gone`);
   if (image.rootfs !== undefined) {
-    await node.images.unpacked.use(image.rootfs, directory);
+    await node.images.unpackedImages.markInUse(image.rootfs, directory);
     await assertMountPoints(image.rootfs);
   }
   const firstId = firstHostIdOf(sandbox);
@@ -90,7 +90,7 @@ export async function prepareContainer(
   const rootfs = planRootfs({ directory, host, image: image.rootfs, allowsDevices, usesUserNamespace });
   const cacheProtection = await protectCache(world, await node.images.cachedFolders(), config.mounts);
   const mounts = await Promise.all(cacheProtection.mounts.map((mount) => withImageFolder(node, mount, directory)));
-  const volumes = await volumesOf({ ...target, config: { ...config, mounts } }, image);
+  const volumes = await prepareVolumes({ ...target, config: { ...config, mounts } }, image);
   const bundle = await buildBundle(node, target, { image, volumes: volumes.mounts, overlayFolders: rootfs.overlayFolders });
   const { spec, runtime, cgroups } = bundle;
   const runtimeFile: RuntimeFile = { runtime, cgroups, stopSignal: image.stopSignal ?? '' };
@@ -132,18 +132,18 @@ export async function readBundle(
 async function withImageFolder({ images }: NodeContext, mount: Mount, directory: string): Promise<Mount> {
   if (mount.image === undefined) return mount;
   const image = await images.findLocal(mount.image.reference);
-  if (image?.rootfs !== undefined) await images.unpacked.use(image.rootfs, directory);
+  if (image?.rootfs !== undefined) await images.unpackedImages.markInUse(image.rootfs, directory);
   return { ...mount, hostPath: await resolveImageVolumeFolder(mount.image, image) };
 }
 
-async function volumesOf(
+async function prepareVolumes(
   { config, directory, sandbox, pause }: ContainerTarget,
   { rootfs = '', volumes = [] }: Image,
 ) {
-  const table = await readMountTable();
+  const hostMounts = await readMountTable();
   const mounts = config.mounts.map(async (mount) => ({
     lockedMountOptions:
-      mount.readonly === true ? await findLockedOptions(table, mount.subPath?.volume ?? mount.hostPath) : [],
+      mount.readonly === true ? await findLockedOptions(hostMounts, mount.subPath?.volume ?? mount.hostPath) : [],
     ...mount,
   }));
   const imageVolumes = volumes.map(async (path) => ({ path, contentFolder: await resolveFolderInRoot(rootfs, path) }));
@@ -161,7 +161,7 @@ async function volumesOf(
     pathsToResolve.map(async (path) => [path, await resolveInRoot(rootfs, path)] as const),
   );
   const usesPodShm = sandbox.linux?.namespaceOptions.ipc !== 'NODE';
-  return volumeMounts({
+  return planVolumeMounts({
     directory,
     sandboxDirectory: sandbox.directory,
     mounts: await Promise.all(mounts),
@@ -205,7 +205,7 @@ async function buildBundle(
     targetPid,
     identity,
     capabilities,
-    seccomp: await seccompProfileOf(node, securityContext, capabilities),
+    seccomp: await loadSeccompProfile(node, securityContext, capabilities),
     devices: securityContext?.privileged === true ? await listHostDevices() : [],
     cgroups: (await cgroups?.mounts(...cgroupKey)) ?? {},
     writableSysfs: securityContext?.privileged === true && (await allowsWritableSysfs()),

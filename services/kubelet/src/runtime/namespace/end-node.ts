@@ -22,8 +22,8 @@ export async function tearDownNamespaceNode(
   const nodeFile = await readRecord<NodeFile>(world, `${dataDirectory}/${nodeFileName}`);
   if (nodeFile === undefined) return;
   const podsDirectory = `${dataDirectory}/pods`;
-  const uids = (await disk.exists(podsDirectory)) ? await disk.list(podsDirectory) : [];
-  await Promise.all(uids.map((uid) => killPodProcesses(world, `${podsDirectory}/${uid}`)));
+  const podUids = (await disk.exists(podsDirectory)) ? await disk.list(podsDirectory) : [];
+  await Promise.all(podUids.map((uid) => killPodProcesses(world, `${podsDirectory}/${uid}`)));
   const cgroups = await Cgroups.open({
     name: nodeFile.cgroup,
     parent: nodeFile.cgroupRoot,

@@ -4,12 +4,12 @@ import { type CommandStreams, type ExecResult, RuntimeError } from '../cri.js';
 import { execOutputBytesMax, startExec } from '../process/exec.js';
 import { readInitProcess, readBundle } from './container.js';
 import { resizeTerminal } from './host/host.adapter.js';
-import { buildExecCommand, hasStarted, type MonitorDependencies, startError } from './monitor.js';
+import { buildExecCommand, hasStarted, type MonitorDependencies, readStartError } from './monitor.js';
 
 /** A subfolder of a container's folder, with one folder for each running command. */
 export const commandsFolder = 'commands';
 const startPollMs = 2;
-const startWaitMs = 30_000;
+const startTimeoutMs = 30_000;
 /** How long to wait for further output if the command's child processes keep the pipes open. */
 const drainTimeoutMs = 500;
 
@@ -29,8 +29,8 @@ export async function execInContainer(
   ]);
   if (bundle === undefined || initProcess === undefined) throw new RuntimeError('the container is not running');
   const { env } = bundle.spec.process;
-  const term = tty && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
-  const processSpec = { ...bundle.spec.process, args: command, terminal: tty, env: [...env, ...term] };
+  const termEnv = tty && !env.some((entry) => entry.startsWith('TERM=')) ? ['TERM=xterm'] : [];
+  const processSpec = { ...bundle.spec.process, args: command, terminal: tty, env: [...env, ...termEnv] };
   const directory = `${containerDirectory}/${commandsFolder}/${world.random.id(8)}`;
   await world.disk.makeDirectory(directory);
   try {
@@ -59,14 +59,14 @@ async function removeFolder({ disk }: World, directory: string): Promise<void> {
 }
 
 async function waitUntilRunning(world: World, directory: string, streams: CommandStreams): Promise<void> {
-  const deadlineMs = world.clock.monotonicMs() + startWaitMs;
+  const deadlineMs = world.clock.monotonicMs() + startTimeoutMs;
   const exited = streams.exited.then(() => true);
   for (;;) {
     const hasExited = await Promise.race([exited, world.timers.sleep(startPollMs)]);
     if (await hasStarted(world, directory)) return;
     if (hasExited !== true && world.clock.monotonicMs() < deadlineMs) continue;
     streams.close();
-    throw new RuntimeError((await startError(world, directory)) || 'the command did not start');
+    throw new RuntimeError((await readStartError(world, directory)) || 'the command did not start');
   }
 }
 

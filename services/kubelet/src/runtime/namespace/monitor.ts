@@ -131,14 +131,14 @@ function buildOciCommandLine(
   subcommandArgs: readonly string[],
 ): string[] {
   // With --rootless, runc continues if it cannot write to cgroups.
-  const withoutCgroups = runtime.name === 'crun' ? '--cgroup-manager=disabled' : '--rootless=true';
+  const noCgroupsFlag = runtime.name === 'crun' ? '--cgroup-manager=disabled' : '--rootless=true';
   return [
     program,
     `--root=${directory}/${runtimeStateName}`,
     `--log=${monitorFiles.error}`,
     // Only runc gets this flag. crun would also write JSON to the container's own log.
     ...(runtime.name === 'runc' ? ['--log-format=json'] : []),
-    ...(spec.linux.cgroupsPath === undefined ? [withoutCgroups] : []),
+    ...(spec.linux.cgroupsPath === undefined ? [noCgroupsFlag] : []),
     ...subcommandArgs,
     '--detach',
     `--pid-file=${monitorFiles.pid}`,
@@ -174,10 +174,10 @@ async function buildMonitorCommand(
 
 /** Prepares the runtime's view of cgroups. */
 async function planCgroupMounts({ disk }: World, { runtime, spec }: Bundle): Promise<StageStep[]> {
-  const unified = `${cgroupMountPoint}/unified`;
+  const unifiedMountPoint = `${cgroupMountPoint}/unified`;
   // crun refuses machines that have both versions of cgroups.
   if (runtime.name === 'crun')
-    return (await disk.exists(`${unified}/cgroup.procs`)) ? [{ type: 'hideFolder', at: unified }] : [];
+    return (await disk.exists(`${unifiedMountPoint}/cgroup.procs`)) ? [{ type: 'hideFolder', at: unifiedMountPoint }] : [];
   if (runtime.name === 'built-in' || spec.linux.cgroupsPath !== undefined) return [];
   // Without a cgroupsPath, runc would make groups of its own. A read-only mount prevents that.
   const isMounted = (await readMountTable()).some(({ path }) => path === cgroupMountPoint);
@@ -217,7 +217,7 @@ export async function hasStarted(world: World, directory: string): Promise<boole
 }
 
 /** Returns why the process of the monitor in this folder did not start, or '' if no reason was recorded. */
-export async function startError(world: World, directory: string): Promise<string> {
+export async function readStartError(world: World, directory: string): Promise<string> {
   return parseRuntimeLogError((await readText(world, `${directory}/${monitorFiles.error}`)) ?? '');
 }
 

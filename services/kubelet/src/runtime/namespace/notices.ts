@@ -23,7 +23,7 @@ export class StartupNotices {
   }
 
   /** Pass this as the `notice` option of `processes.spawn()`. Returns true after the final word. */
-  readonly take = (text: string): boolean => {
+  readonly onData = (text: string): boolean => {
     for (const word of text.split('\n')) {
       this.#receivedWords.add(word);
       this.#waitersByWord.get(word)?.();

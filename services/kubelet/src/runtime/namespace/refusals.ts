@@ -6,8 +6,8 @@ import type { ContainerConfig } from '../cri.js';
  * rejected instead of being silently ignored (docs/reference/runtime-behaviour.md). Pure.
  */
 export function findContainerProblem({ linux, mounts }: ContainerConfig): string | undefined {
-  const [unsupported] = linux?.securityContext.unsupported ?? [];
-  if (unsupported !== undefined) return `this runtime does not support ${unsupported}`;
+  const [unsupportedFeature] = linux?.securityContext.unsupported ?? [];
+  if (unsupportedFeature !== undefined) return `this runtime does not support ${unsupportedFeature}`;
   if (mounts.some(({ containerPath }) => posix.resolve('/', containerPath) === '/'))
     return 'a volume cannot be mounted at /';
   return mounts.some(({ propagation }) => propagation === 'PROPAGATION_BIDIRECTIONAL')

@@ -65,7 +65,7 @@ export function planRootfs(options: RootfsOptions): Rootfs {
 }
 
 function planHostRootfs(options: RootfsOptions): Rootfs {
-  const { parts, secret } = options.host;
+  const { parts, privatePaths } = options.host;
   const pathInRootfs = (path: string) => `${rootfsName}${path}`;
   const pathsExposedAs = (kind: string) => parts.filter(({ exposure }) => exposure === kind).map(({ path }) => path);
   const folders = new Set(
@@ -92,8 +92,8 @@ function planHostRootfs(options: RootfsOptions): Rootfs {
       ...[...folders].map((path) => folderStep(pathInRootfs(path), modeOf(path))),
       { type: 'link', at: pathInRootfs('/var/run'), target: '../run' },
       ...parts.flatMap(stepsForPart),
-      ...secret.files.map((path): StageStep => ({ type: 'bind', at: pathInRootfs(path), source: '/dev/null' })),
-      ...secret.directories.map((path): StageStep => ({ type: 'hideFolder', at: pathInRootfs(path) })),
+      ...privatePaths.files.map((path): StageStep => ({ type: 'bind', at: pathInRootfs(path), source: '/dev/null' })),
+      ...privatePaths.directories.map((path): StageStep => ({ type: 'hideFolder', at: pathInRootfs(path) })),
     ],
     overlayFolders: pathsExposedAs('overlay'),
   };

@@ -19,7 +19,7 @@ import {
   type TcpStreams,
 } from '../cri.js';
 import { type ContainerStats, isContainerRequested, type PodSandboxStats, type StatsRequest } from '../cri-stats.js';
-import { Inventory, type SharedNode } from '../inventory.js';
+import { Inventory, type SharedNodeState } from '../inventory.js';
 import { LogWriterProcess, makePipe } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
 import { attachToContainer } from '../process/attach.js';
@@ -30,8 +30,8 @@ import { readProcessStats, sharedNetworkPods } from '../process/stats.js';
 import { type NodeIpv6Config, podIpv6Address } from '../second-family.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
-import { Cgroups, describeUnenforcedLimits, unlimited } from './cgroups/cgroup.adapter.js';
-import { readCgroupStats, sandboxStats } from './cgroups/stats.js';
+import { Cgroups, describeUnenforcedLimits, unlimitedResources } from './cgroups/cgroup.adapter.js';
+import { readCgroupStats, readSandboxStats } from './cgroups/stats.js';
 import {
   cgroupNameOf,
   readInitProcess,
@@ -69,7 +69,7 @@ export interface NamespaceRuntimeOptions {
   readonly imageDirectory: string;
   readonly podCidr: string;
   /** Set if the node has several runtimes. */
-  readonly shared?: SharedNode | undefined;
+  readonly shared?: SharedNodeState | undefined;
   readonly nodeIp: string;
   readonly ipv6?: NodeIpv6Config | undefined;
   /**
@@ -112,7 +112,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   /**
    * Names the container limits that have no effect on this machine, and why. Undefined if all limits apply.
    */
-  readonly unlimited: string | undefined;
+  readonly unenforcedLimits: string | undefined;
   readonly ociRuntime: OciRuntimeName;
   readonly #inventory: Inventory<SandboxFile>;
   readonly #events = new ContainerEvents();
@@ -134,7 +134,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     this.#images = dependencies.nodeContext.images;
     this.#cgroups = dependencies.nodeContext.cgroups;
     this.ociRuntime = dependencies.nodeContext.ociRuntime.name;
-    this.unlimited = describeUnenforcedLimits(dependencies.cgroups);
+    this.unenforcedLimits = describeUnenforcedLimits(dependencies.cgroups);
   }
 
   /**
@@ -156,7 +156,7 @@ export class NamespaceRuntime implements ContainerRuntime {
     const launcher = await Launcher.install(world, { ...options, directory: `${dataDirectory}/tools` });
     const [host, cgroups, toolsDirectory, capabilities, withoutPivotRoot] = await Promise.all([
       inspectHostLayout(world, {
-        scratch: `${dataDirectory}/overlay-probe`,
+        scratchFolder: `${dataDirectory}/overlay-probe`,
         launcher,
         // `/opt/node/bin/node` needs `/opt/node`.
         extraFolders: [options.imageDirectory, options.nodePath.split('/').slice(0, -2).join('/') || '/usr'],
@@ -267,14 +267,14 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   StartContainer(containerId: string): Promise<void> {
-    return this.#inventory.starting(containerId, () => this.#launchContainer(containerId));
+    return this.#inventory.runStart(containerId, () => this.#launchContainer(containerId));
   }
 
   async #launchContainer(containerId: string): Promise<void> {
     const file = this.#inventory.requireContainer(containerId);
     const { world } = this.#options;
     const directory = this.#inventory.containerDirectory(containerId);
-    const sandbox = this.#inventory.sandbox(file.podSandboxId);
+    const sandbox = this.#inventory.requireSandbox(file.podSandboxId);
     if (sandbox.pause === undefined) throw new RuntimeError(`sandbox "${sandbox.id}" is not running`);
     const { config } = file;
     const staleFiles = [
@@ -296,7 +296,7 @@ export class NamespaceRuntime implements ContainerRuntime {
       directory,
       sandbox,
       pause: sandbox.pause,
-      targetPid: await this.#targetPid(config),
+      targetPid: await this.#findTargetPid(config),
     };
     const { command, imageRef } = await prepareContainer(this.#nodeContext, target);
     const { tty, stdin } = config;
@@ -314,12 +314,12 @@ export class NamespaceRuntime implements ContainerRuntime {
       workingDirectory: '/',
       outputPath: `${directory}/shim.err`,
       detached: true,
-      notice: notices.take,
+      notice: notices.onData,
     });
-    this.#events.started(containerId, child);
+    this.#events.track(containerId, child);
     const process = await world.processes.referenceOf(child.pid);
     await waitUntilStarted(world, { directory, shim: process, waitForChange: () => notices.waitFor('ok', child) });
-    await this.#inventory.save(containerId, { ...file, startedAtMs: world.clock.nowMs(), process, imageRef });
+    await this.#inventory.saveContainer(containerId, { ...file, startedAtMs: world.clock.nowMs(), process, imageRef });
   }
 
   async UpdateContainerResources(
@@ -331,17 +331,17 @@ export class NamespaceRuntime implements ContainerRuntime {
     const { config } = file;
     if (config.linux === undefined) return; // Created by a version without resource limits.
     const updatedFile = { ...file, config: { ...config, linux: { ...config.linux, resources, podResources } } };
-    await this.#inventory.save(containerId, updatedFile);
+    await this.#inventory.saveContainer(containerId, updatedFile);
     await this.#setLimits(updatedFile);
   }
 
   /** Creates the container's cgroups, if the node has any, or changes their limits. */
   async #setLimits({ podSandboxId, config }: ContainerFile): Promise<void> {
-    const { resources = unlimited, podResources } = config.linux ?? {};
-    await this.#cgroups?.create(podSandboxId, cgroupNameOf(config), { shared: podResources, ...resources });
+    const { resources = unlimitedResources, podResources } = config.linux ?? {};
+    await this.#cgroups?.create(podSandboxId, cgroupNameOf(config), { podLimits: podResources, ...resources });
   }
 
-  async #targetPid({ linux }: ContainerConfig): Promise<number | undefined> {
+  async #findTargetPid({ linux }: ContainerConfig): Promise<number | undefined> {
     const { pidTarget } = linux?.securityContext ?? {};
     if (pidTarget === undefined) return undefined;
     const initProcess = await readInitProcess(this.#options.world, this.#inventory.containerDirectory(pidTarget));
@@ -365,7 +365,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   UnenforcedPodLimits(): readonly string[] {
-    return this.unlimited === undefined ? [] : ['cpu'];
+    return this.unenforcedLimits === undefined ? [] : ['cpu'];
   }
 
   MissingCapabilities(containerId: string): readonly string[] {
@@ -384,7 +384,7 @@ export class NamespaceRuntime implements ContainerRuntime {
   }
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
-    return sandboxStats(this.#inventory.sandboxes());
+    return readSandboxStats(this.#inventory.sandboxes());
   }
 
   async ListSocketSources(): Promise<SocketSource[]> {
@@ -453,13 +453,13 @@ export class NamespaceRuntime implements ContainerRuntime {
     return attachToContainer(this.#options.world, {
       file: this.#inventory.requireContainer(containerId),
       directory,
-      status: () => this.ContainerStatus(containerId),
+      readStatus: () => this.ContainerStatus(containerId),
       resize: (size) => resizeTerminal(`${directory}/${monitorFiles.resize}`, size),
     });
   }
 
   async PortForward(podSandboxId: string, port: number): Promise<TcpStreams> {
-    const { pause, ip, hostNetwork } = this.#inventory.sandbox(podSandboxId);
+    const { pause, ip, hostNetwork } = this.#inventory.requireSandbox(podSandboxId);
     if (pause === undefined) throw new RuntimeError(`sandbox "${podSandboxId}" is not running`);
     const { world, nodePath } = this.#options;
     return connectToPodPort(world, { nodePath, ip: hostNetwork ? '127.0.0.1' : ip, pid: pause.pid, port });

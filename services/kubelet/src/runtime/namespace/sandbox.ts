@@ -19,7 +19,7 @@ const shmBytes = 64 * 1024 * 1024;
  */
 export const pausePlanFile = 'pause.plan';
 const exitPollMs = 3;
-const startWaitMs = 20_000;
+const startTimeoutMs = 20_000;
 /** How long to wait after SIGKILL. A process that is still there by then is stuck in the kernel. */
 export const killTimeoutMs = 10_000;
 
@@ -55,15 +55,15 @@ export async function startPauseProcess(
     workingDirectory: directory,
     outputPath: logPath,
     detached: true,
-    notice: notices.take,
+    notice: notices.onData,
   });
   const pause = await processes.referenceOf(child.pid);
-  const deadlineMs = clock.monotonicMs() + startWaitMs;
+  const deadlineMs = clock.monotonicMs() + startTimeoutMs;
   for (;;) {
     await notices.waitFor('ready', child);
     if (pause !== undefined && notices.has('ready')) break;
     if (pause !== undefined && (await processes.isAlive(pause)) && clock.monotonicMs() < deadlineMs) continue;
-    const reason = (await readText(world, logPath))?.trim() || `no response within ${startWaitMs / 1000} s`;
+    const reason = (await readText(world, logPath))?.trim() || `no response within ${startTimeoutMs / 1000} s`;
     throw new RuntimeError(`no namespaces for the pod: ${reason}`);
   }
   if (!hostNetwork) await attachPod(world, network, { pid: pause.pid, address: ip, ipv6 });

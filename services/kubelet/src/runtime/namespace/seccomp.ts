@@ -44,7 +44,7 @@ const personalities = [0x0, 0x8, 0x20000, 0x20008, 0xffffffff];
  * Returns the container's profile; undefined if the container is unconfined. Rejects with RuntimeError for a
  * missing or invalid localhost profile.
  */
-export async function seccompProfileOf(
+export async function loadSeccompProfile(
   { world, launcher, profilesDirectory }: MonitorDependencies & { readonly profilesDirectory: string },
   securityContext: LinuxContainerConfig['securityContext'] | undefined,
   capabilities: readonly string[],
@@ -75,8 +75,8 @@ const loadError = (name: string, reason: string, cause?: unknown) =>
  * that let a container escape from its namespaces.
  */
 export function buildDefaultProfile(architecture: Architecture, capabilities: readonly string[]): SeccompProfile {
-  const tables = architectures[architecture];
-  const knownSyscalls = new Set(tables.flatMap(({ syscalls }) => [...syscalls.keys()]));
+  const syscallTables = architectures[architecture];
+  const knownSyscalls = new Set(syscallTables.flatMap(({ syscalls }) => [...syscalls.keys()]));
   const hasCapability = (capability: string) => capabilities.includes(`CAP_${capability.toUpperCase()}`);
   const split = (names: string) => names.split(' ');
   const deniedNames = new Set(deniedSyscalls.flatMap(([, names]) => split(names)));
@@ -84,7 +84,7 @@ export function buildDefaultProfile(architecture: Architecture, capabilities: re
     if (capability !== '' && hasCapability(capability)) for (const name of split(names)) deniedNames.delete(name);
   const isAdmin = hasCapability('sys_admin');
   const filteredByArgument = ['socket', 'personality', ...(isAdmin ? [] : ['clone', 'clone3'])];
-  const withArgument = (name: string, op: string, value: number, valueTwo = 0) => ({
+  const argumentRule = (name: string, op: string, value: number, valueTwo = 0) => ({
     names: [name],
     args: [{ index: 0, op, value, valueTwo }],
   });
@@ -92,14 +92,14 @@ export function buildDefaultProfile(architecture: Architecture, capabilities: re
     { names: [...knownSyscalls].filter((name) => !deniedNames.has(name) && !filteredByArgument.includes(name)) },
     // crun and runc cannot combine two conditions on one argument, so three rules allow the families below,
     // between and above the two refused ones.
-    withArgument('socket', 'SCMP_CMP_LT', deniedSocketFamilies.alg),
-    withArgument('socket', 'SCMP_CMP_EQ', deniedSocketFamilies.alg + 1),
-    withArgument('socket', 'SCMP_CMP_GT', deniedSocketFamilies.vsock),
-    ...personalities.map((value) => withArgument('personality', 'SCMP_CMP_EQ', value)),
+    argumentRule('socket', 'SCMP_CMP_LT', deniedSocketFamilies.alg),
+    argumentRule('socket', 'SCMP_CMP_EQ', deniedSocketFamilies.alg + 1),
+    argumentRule('socket', 'SCMP_CMP_GT', deniedSocketFamilies.vsock),
+    ...personalities.map((value) => argumentRule('personality', 'SCMP_CMP_EQ', value)),
     ...(isAdmin
       ? []
       : [
-          withArgument(
+          argumentRule(
             'clone',
             'SCMP_CMP_MASKED_EQ',
             cloneNamespaceFlags.reduce((all, flag) => all | flag),
@@ -108,10 +108,10 @@ export function buildDefaultProfile(architecture: Architecture, capabilities: re
   ];
   const denyRules = [
     { names: [...deniedNames] },
-    ...Object.values(deniedSocketFamilies).map((family) => withArgument('socket', 'SCMP_CMP_EQ', family)),
+    ...Object.values(deniedSocketFamilies).map((family) => argumentRule('socket', 'SCMP_CMP_EQ', family)),
     ...(isAdmin
       ? []
-      : cloneNamespaceFlags.map((flag) => withArgument('clone', 'SCMP_CMP_MASKED_EQ', flag, flag))),
+      : cloneNamespaceFlags.map((flag) => argumentRule('clone', 'SCMP_CMP_MASKED_EQ', flag, flag))),
   ];
   return {
     // C libraries fall back to an older call only after ENOSYS. So ENOSYS is returned for calls that this
@@ -119,7 +119,7 @@ export function buildDefaultProfile(architecture: Architecture, capabilities: re
     // read them.
     defaultAction: 'SCMP_ACT_ERRNO',
     defaultErrnoRet: errnoNoSuchCall,
-    architectures: tables.map(({ name }) => name),
+    architectures: syscallTables.map(({ name }) => name),
     syscalls: [
       ...allowRules.map((rule) => ({ ...rule, action: 'SCMP_ACT_ALLOW' })),
       ...denyRules.map((rule) => ({ ...rule, action: 'SCMP_ACT_ERRNO', errnoRet: errnoNotPermitted })),

@@ -236,7 +236,7 @@ function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
   });
   const cgroupAccess = privileged ? 'rw' : 'ro';
   const terminalHostGid = (firstHostIdOf(sandbox) ?? 0) + terminalGroup;
-  const terminals = hasSingleId || terminalHostGid > devptsGroupMax ? [] : [`gid=${terminalHostGid}`];
+  const terminalGroupOptions = hasSingleId || terminalHostGid > devptsGroupMax ? [] : [`gid=${terminalHostGid}`];
   const hasHierarchies = Object.keys(cgroups).some((path) => path !== cgroupMountPoint);
   return [
     mountOfType('proc', '/proc', ...restrictedOptions),
@@ -249,7 +249,7 @@ function kernelMounts(input: SpecInput, privileged: boolean): Mount[] {
       'newinstance',
       'ptmxmode=0666',
       'mode=0620',
-      ...terminals,
+      ...terminalGroupOptions,
     ),
     // An ordinary user cannot mount the host's POSIX message queues.
     ...(sandbox.linux?.namespaceOptions.ipc === 'NODE'

@@ -4,10 +4,10 @@ import { readLogTail } from '../../log/reader.js';
 import { RuntimeError } from '../cri.js';
 import { waitForLogDrain } from '../log-writer.js';
 import { readRecordedProcess } from '../recorded.js';
-import { hasStarted, startError } from './monitor.js';
+import { hasStarted, readStartError } from './monitor.js';
 import { killGroup } from './sandbox.js';
 
-const startWaitMs = 30_000;
+const startTimeoutMs = 30_000;
 /** How many log lines the error message includes when a container fails to start. */
 const logLinesMax = 10;
 
@@ -24,7 +24,7 @@ export async function waitUntilStarted(
   },
 ): Promise<void> {
   const { directory, shim, waitForChange } = container;
-  const startedMs = world.clock.monotonicMs();
+  const startedAtMs = world.clock.monotonicMs();
   for (;;) {
     await waitForChange();
     const hasExited =
@@ -32,14 +32,14 @@ export async function waitUntilStarted(
       (await world.disk.exists(`${directory}/exit`)) ||
       !(await world.processes.isAlive(shim));
     if (await hasStarted(world, directory)) return;
-    const timedOut = world.clock.monotonicMs() - startedMs > startWaitMs;
+    const timedOut = world.clock.monotonicMs() - startedAtMs > startTimeoutMs;
     if (!hasExited && !timedOut) continue;
     await killRecordedProcesses(world, directory);
     await waitForLogDrain(world, directory);
     const reason =
-      (await startError(world, directory)) || (await readLogTail(world, `${directory}/log`, logLinesMax)).trim();
+      (await readStartError(world, directory)) || (await readLogTail(world, `${directory}/log`, logLinesMax)).trim();
     throw new RuntimeError(
-      timedOut ? `not started after ${startWaitMs / 1000} s: ${reason}` : reason || 'it did not start',
+      timedOut ? `not started after ${startTimeoutMs / 1000} s: ${reason}` : reason || 'it did not start',
     );
   }
 }

@@ -2,14 +2,14 @@ import { hasFeature, type Versioned } from '@kubelab/api';
 import type { PodSandboxConfig } from '../cri.js';
 
 /** Kubernetes' safe sysctls ("Using sysctls in a Kubernetes Cluster"), as paths below /proc/sys. */
-const safe = [
+const safeSysctls = [
   'kernel/shm_rmid_forced',
   ...`ip_local_port_range tcp_syncookies ping_group_range ip_unprivileged_port_start ip_local_reserved_ports
 tcp_keepalive_time tcp_fin_timeout tcp_keepalive_intvl tcp_keepalive_probes tcp_rmem tcp_wmem`
     .split(/\s/)
     .map((name) => `net/ipv4/${name}`),
 ];
-const safeForTuning = ['net/ipv4/tcp_slow_start_after_idle', 'net/ipv4/tcp_notsent_lowat'];
+const tcpTuningSysctls = ['net/ipv4/tcp_slow_start_after_idle', 'net/ipv4/tcp_notsent_lowat'];
 
 /** A sysctl's name uses dots or slashes as separators. No safe name has both. */
 const toSysctlPath = (name: string) => (name.includes('/') ? name : name.replaceAll('.', '/'));
@@ -19,15 +19,15 @@ export function findSysctlProblem(
   { linux, hostNetwork }: PodSandboxConfig,
   cluster: Versioned = {},
 ): string | undefined {
-  const allowedSysctls = hasFeature(cluster, 'SafeTcpTuningSysctls') ? [...safe, ...safeForTuning] : safe;
+  const allowedSysctls = hasFeature(cluster, 'SafeTcpTuningSysctls') ? [...safeSysctls, ...tcpTuningSysctls] : safeSysctls;
   const affectsHost = (path: string) =>
     path.startsWith('net/') ? hostNetwork : linux?.namespaceOptions.ipc === 'NODE';
-  const unsafe = Object.keys(linux?.sysctls ?? {}).find(
+  const forbiddenName = Object.keys(linux?.sysctls ?? {}).find(
     (name) => !allowedSysctls.includes(toSysctlPath(name)) || affectsHost(toSysctlPath(name)),
   );
-  return unsafe === undefined
+  return forbiddenName === undefined
     ? undefined
-    : `forbidden sysctl: "${unsafe}" is not namespaced, or not on the list of safe sysctls`;
+    : `forbidden sysctl: "${forbiddenName}" is not namespaced, or not on the list of safe sysctls`;
 }
 
 /**

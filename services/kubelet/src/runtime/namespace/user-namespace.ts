@@ -34,6 +34,6 @@ export function findUserNamespaceProblem(
  */
 export function firstHostIdOf({ linux, ip }: Pick<PodSandbox, 'linux' | 'ip'>): number | undefined {
   if (linux?.namespaceOptions.userns !== 'POD') return undefined;
-  const [, , third = 0, fourthOctet = 0] = ip.split('.').map(Number);
-  return (third * 256 + fourthOctet) * idsPerPod;
+  const [, , thirdOctet = 0, fourthOctet = 0] = ip.split('.').map(Number);
+  return (thirdOctet * 256 + fourthOctet) * idsPerPod;
 }

@@ -2,7 +2,7 @@ import type { World } from '@kubelab/world';
 import { groupIdCount, hasSingleId, userIdCount } from '../../machine/user-ids.adapter.js';
 import { type ContainerConfig, type LinuxContainerConfig, type PodSandbox, RuntimeError } from '../cri.js';
 import { readText } from '../process/files.js';
-import { textWithin } from './image/within.adapter.js';
+import { readTextInRoot } from './image/within.adapter.js';
 import { firstHostIdOf, idsPerPod } from './user-namespace.js';
 
 /** The user and groups of a container's processes. */
@@ -42,11 +42,11 @@ export async function resolveIdentity(
 ): Promise<Identity> {
   const { context, imageUser, rootfs, container } = options;
   const readRootfsFile = async (path: string) =>
-    rootfs === '' ? ((await readText(world, path)) ?? '') : textWithin(rootfs, path);
-  const users = parseEntries(await readRootfsFile('/etc/passwd'));
+    rootfs === '' ? ((await readText(world, path)) ?? '') : readTextInRoot(rootfs, path);
+  const passwdEntries = parseEntries(await readRootfsFile('/etc/passwd'));
   // runAsUser replaces the image's group too.
   const [userText = '', groupText = ''] = context?.runAsUser === undefined ? imageUser.split(':') : [];
-  const findUser = (text: string) => users.find(([name]) => name === text);
+  const findUser = (text: string) => passwdEntries.find(([name]) => name === text);
   const uid =
     context?.runAsUser ??
     (userText === '' ? 0 : (parseId(userText) ?? parseId(findUser(userText)?.[2] ?? '')));
@@ -70,7 +70,7 @@ export async function resolveIdentity(
       { reason },
     );
   }
-  const passwdEntry = users.find(([, , id]) => id === String(uid));
+  const passwdEntry = passwdEntries.find(([, , id]) => id === String(uid));
   const groupEntries = parseEntries(await readRootfsFile('/etc/group'));
   let gid = context?.runAsGroup ?? parseId(groupText);
   if (gid === undefined && groupText !== '') {

@@ -43,21 +43,21 @@ export interface VolumeMountsOptions {
  * as safe subPath resolution or id mapping. The pod's mounts replace those that a container has by default.
  * Pure.
  */
-export function volumeMounts(options: VolumeMountsOptions): {
+export function planVolumeMounts(options: VolumeMountsOptions): {
   readonly mounts: readonly OciMount[];
   readonly steps: readonly StageStep[];
 } {
   const { directory, sandboxDirectory, shm, usesUserNamespace: mapsIds } = options;
   const steps: StageStep[] = [{ type: 'folder', at: stageName }];
-  const staged = (createStep: (at: string) => StageStep): string => {
+  const addStagingStep = (createStep: (at: string) => StageStep): string => {
     const at = `${stageName}/${steps.length}`;
     steps.push(createStep(at));
     return `${directory}/${at}`;
   };
-  const sourceOf = ({ hostPath, subPath }: Pick<Mount, 'hostPath' | 'subPath'>) =>
+  const prepareSource = ({ hostPath, subPath }: Pick<Mount, 'hostPath' | 'subPath'>) =>
     subPath === undefined && !mapsIds
       ? hostPath
-      : staged((at) => ({
+      : addStagingStep((at) => ({
           type: 'bind',
           at,
           source: subPath?.volume ?? hostPath,
@@ -82,18 +82,18 @@ export function volumeMounts(options: VolumeMountsOptions): {
     return `${directory}/${at}`;
   };
   for (const mount of options.mounts)
-    addMount(mount.containerPath, () => (mount.image ? prepareImageSource(mount) : sourceOf(mount)), mountOptionsOf(mount));
+    addMount(mount.containerPath, () => (mount.image ? prepareImageSource(mount) : prepareSource(mount)), mountOptionsOf(mount));
   for (const [path, name] of Object.entries(podFileNames))
-    addMount(path, () => sourceOf({ hostPath: `${sandboxDirectory}/${name}` }));
+    addMount(path, () => prepareSource({ hostPath: `${sandboxDirectory}/${name}` }));
   if (!mounts.has('/dev'))
     addMount('/dev/shm', () =>
-      shm === undefined ? '/dev/shm' : staged((at) => ({ type: 'borrow', at, ...shm })),
+      shm === undefined ? '/dev/shm' : addStagingStep((at) => ({ type: 'borrow', at, ...shm })),
     );
   // containerd copies the image's files to such a volume. Here a bind mount of the folder in the container's
   // own root filesystem has the same effect.
   for (const { path, contentFolder } of options.imageVolumes)
     addMount(path, () =>
-      staged((at) =>
+      addStagingStep((at) =>
         contentFolder === undefined
           ? { type: 'folder', at }
           : { type: 'bind', at, source: rootfsName, subPath: contentFolder },

@@ -1,4 +1,4 @@
-import { resizeCommand, terminalReport, type World } from '@kubelab/world';
+import { resizeCommand, parseTerminalReport, type World } from '@kubelab/world';
 import type { LogStream } from '../../log/entry.js';
 import { LogReader } from '../../log/reader.js';
 import type { ContainerFile } from '../container-file.js';
@@ -16,7 +16,7 @@ const systemPath = '/usr/local/bin:/usr/bin:/bin';
 export interface AttachOptions {
   readonly file: ContainerFile;
   readonly directory: string;
-  readonly status: () => Promise<ContainerStatus | undefined>;
+  readonly readStatus: () => Promise<ContainerStatus | undefined>;
   /** Changes the size of the container's terminal. Default: resizes the terminal that script(1) created. */
   readonly resize?: CommandStreams['resize'];
 }
@@ -65,7 +65,7 @@ export async function attachToContainer(world: World, options: AttachOptions): P
  * Returns the container's output from now on, separately for each stream, and its exit code after
  * both have been read completely.
  */
-function followOutput(world: World, { directory, status }: AttachOptions, detachSignal: AbortSignal) {
+function followOutput(world: World, { directory, readStatus }: AttachOptions, detachSignal: AbortSignal) {
   let onExit: (exitCode: number) => void = () => {};
   const exited = new Promise<number>((resolve) => {
     onExit = resolve;
@@ -87,20 +87,20 @@ function followOutput(world: World, { directory, status }: AttachOptions, detach
         if (entries.length > 0) continue;
         if (hasExited) return;
         // Read the state first, so that the last read of the log includes everything written before the exit.
-        hasExited = (await status())?.state !== 'CONTAINER_RUNNING';
+        hasExited = (await readStatus())?.state !== 'CONTAINER_RUNNING';
         if (!hasExited) await world.timers.sleep(pollMs);
       }
     } finally {
       await reader.close();
       openStreams -= 1;
-      if (openStreams === 0) onExit((await status())?.exitCode ?? unknownExitCode);
+      if (openStreams === 0) onExit((await readStatus())?.exitCode ?? unknownExitCode);
     }
   };
   return { openStream, exited };
 }
 
 async function resizeScriptTerminal(world: World, directory: string, size: { columns: number; rows: number }) {
-  const readReport = async () => terminalReport((await readText(world, `${directory}/tty`)) ?? '');
+  const readReport = async () => parseTerminalReport((await readText(world, `${directory}/tty`)) ?? '');
   let terminalInfo = await readReport();
   for (let waitedMs = 0; terminalInfo === undefined && waitedMs < terminalWaitMs; waitedMs += pollMs) {
     await world.timers.sleep(pollMs);

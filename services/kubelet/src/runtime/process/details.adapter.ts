@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { codeOf } from '@kubelab/world/helpers';
 import type { ContainerDetails } from '../cri-stats.js';
-import { readAnonymousBytes, statFields } from './proc.adapter.js';
+import { readAnonymousBytes, parseStatFields } from './proc.adapter.js';
 
 const ticksPerSecond = 100;
 /** Reads are synchronous, so the loop yields to the event loop after this many processes. */
@@ -22,15 +22,15 @@ function readProcFile(pid: number, name: string): string | undefined {
 
 /** Adds up the metrics in /proc for these processes and the children that they have waited for. */
 export async function readProcessDetails(pids: readonly number[]): Promise<ContainerDetails> {
-  const stats: ((field: number) => number)[] = [];
+  const fieldReaders: ((field: number) => number)[] = [];
   const ioTexts: (string | undefined)[] = [];
   for (const [index, pid] of pids.entries()) {
     if (index % processesPerYield === processesPerYield - 1) await setImmediate();
-    stats.push(statFields(readProcFile(pid, 'stat') ?? ''));
+    fieldReaders.push(parseStatFields(readProcFile(pid, 'stat') ?? ''));
     ioTexts.push(readProcFile(pid, 'io'));
   }
   const sumStatFields = (...fields: number[]) =>
-    stats.flatMap((field) => fields.map(field)).reduce((sum, value) => sum + value, 0);
+    fieldReaders.flatMap((field) => fields.map(field)).reduce((sum, value) => sum + value, 0);
   // If the file of any process is unreadable, the sum would be too low. Some kernels do not count I/O at all.
   const hasIoCounters = ioTexts.some(Boolean) && !ioTexts.includes(undefined);
   const sumIo = (pattern: RegExp) =>

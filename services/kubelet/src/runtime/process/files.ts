@@ -49,14 +49,14 @@ export async function readRecord<T extends object>(world: World, path: string): 
  * processes, which do not survive a power failure either. readRecord handles damaged files.
  */
 export async function writeRecord({ disk, random }: World, path: string, value: object): Promise<void> {
-  const temporary = `${path}.${random.id(8)}.tmp`;
-  const file = await disk.open(temporary, { create: true, truncate: true });
+  const temporaryPath = `${path}.${random.id(8)}.tmp`;
+  const file = await disk.open(temporaryPath, { create: true, truncate: true });
   try {
     await file.write(0, [new TextEncoder().encode(encodeDocument(recordFormat, value))]);
   } finally {
     await file.close();
   }
-  await disk.rename(temporary, path);
+  await disk.rename(temporaryPath, path);
 }
 
 /**

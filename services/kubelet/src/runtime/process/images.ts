@@ -122,7 +122,7 @@ export class ImageCatalogue {
 function parseImage(value: unknown, path: string, expandPlaceholders: (text: string) => string): Image {
   const readField = (name: string): unknown => propertiesOf(value)[name];
   const env = readField('env') ?? {};
-  const stringList = (name: string): string[] => {
+  const readStringList = (name: string): string[] => {
     const list = readField(name) ?? [];
     if (!Array.isArray(list)) throw new Error(`${path} is not a valid image: ${name} must be a list`);
     return list.map((part) => expandPlaceholders(String(part)));
@@ -130,9 +130,9 @@ function parseImage(value: unknown, path: string, expandPlaceholders: (text: str
   if (typeof env !== 'object' || env === null)
     throw new Error(`${path} is not a valid image: env must be an object`);
   return {
-    entrypoint: stringList('entrypoint'),
-    cmd: stringList('cmd'),
-    optionsTo: stringList('optionsTo'),
+    entrypoint: readStringList('entrypoint'),
+    cmd: readStringList('cmd'),
+    optionsTo: readStringList('optionsTo'),
     env: Object.fromEntries(Object.entries(env).map(([key, text]) => [key, expandPlaceholders(String(text))])),
     workingDir: expandPlaceholders(String(readField('workingDir') ?? '')),
   };

@@ -19,7 +19,7 @@ const probeTimeoutMs = 5_000;
  * the machine still appear there.
  */
 const bindMountScript = 'PATH=/usr/bin:/bin mount --bind "$0" /etc/resolv.conf && exec "$@"';
-const withResolvConf = (resolvConfPath: string) => [
+const resolvConfWrapper = (resolvConfPath: string) => [
   '/usr/bin/unshare',
   '--mount',
   '--propagation',
@@ -53,7 +53,7 @@ export class PodDnsSetup {
   }
 
   /** Returns the KUBELAB_DNS environment variable, or nothing if the pod does not use cluster DNS. */
-  variables({ linux }: PodSandbox): Readonly<Record<string, string>> {
+  envVariables({ linux }: PodSandbox): Readonly<Record<string, string>> {
     const { serviceIps, endpoints } = this.#servers;
     const { servers = [], searches, options } = linux?.dnsConfig ?? {};
     if (!servers.some((server) => serviceIps.includes(server))) return {};
@@ -67,7 +67,7 @@ export class PodDnsSetup {
     // Pods of earlier releases have no such file. Pods that ran in the namespace runtime have one even if it
     // cannot be mounted.
     const hasResolvConf = (await this.#world.disk.exists(resolvConfPath)) && (await this.#mayBind());
-    return hasResolvConf ? [...withResolvConf(resolvConfPath), ...argv] : argv;
+    return hasResolvConf ? [...resolvConfWrapper(resolvConfPath), ...argv] : argv;
   }
 
   /**
@@ -80,7 +80,7 @@ export class PodDnsSetup {
   }
 
   async #tryBind(): Promise<boolean> {
-    const [command = '', ...args] = [...withResolvConf('/etc/resolv.conf'), 'true'];
+    const [command = '', ...args] = [...resolvConfWrapper('/etc/resolv.conf'), 'true'];
     const options = { env: {}, workingDirectory: '/', timeoutMs: probeTimeoutMs, outputBytesMax: 1_024 };
     try {
       return (await this.#world.processes.run({ command, args, ...options })).exitCode === 0;

@@ -17,7 +17,7 @@ export function addressAt(cidr: string, index: number): string | undefined {
  * Returns the index of the next free pod address after `lastIndex`, so that a released address is not reused
  * immediately.
  */
-export function nextFreeAddressIndex(cidr: string, used: ReadonlySet<string>, lastIndex: number): number | undefined {
+export function nextFreeAddressIndex(cidr: string, usedAddresses: ReadonlySet<string>, lastIndex: number): number | undefined {
   const range = parseCidr(cidr);
   const size = range === undefined ? 0 : sizeOfCidr(range);
   for (let step = 1; step < size; step += 1) {
@@ -25,7 +25,7 @@ export function nextFreeAddressIndex(cidr: string, used: ReadonlySet<string>, la
     // Skip the network address, the node's address and the broadcast address.
     if (index < 2 || index === size - 1) continue;
     const address = addressAt(cidr, index);
-    if (address !== undefined && !used.has(address)) return index;
+    if (address !== undefined && !usedAddresses.has(address)) return index;
   }
   return undefined;
 }

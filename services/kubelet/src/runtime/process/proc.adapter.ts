@@ -59,8 +59,8 @@ export async function readAnonymousBytes(pids: readonly number[]): Promise<numbe
       .slice(batchStart, batchStart + batchSize)
       .map((pid) => readFile(`/proc/${pid}/statm`, 'utf8').catch(() => ''));
     for (const text of await Promise.all(texts)) {
-      const [, residentPages = 0, shared = 0] = text.split(' ').map(Number);
-      pages += Math.max(0, residentPages - shared);
+      const [, residentPages = 0, sharedPages = 0] = text.split(' ').map(Number);
+      pages += Math.max(0, residentPages - sharedPages);
     }
   }
   return pages * pageBytes;
@@ -84,7 +84,7 @@ export async function readProportionalAnonymousBytes(pids: readonly number[]): P
  * Returns a function that looks up a field by its number in proc(5): `PID (COMMAND) STATE PPID PGRP SESSION
  * ...`. The command may contain any character, including brackets.
  */
-export function statFields(text: string): (fieldNumber: number) => number {
+export function parseStatFields(text: string): (fieldNumber: number) => number {
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
   // proc(5) counts fields from 1; the first element here is field 3.
   return (fieldNumber) => Number(fields[fieldNumber - 3] ?? 0);
@@ -92,7 +92,7 @@ export function statFields(text: string): (fieldNumber: number) => number {
 
 export function parseStat(text: string): ProcessRow | undefined {
   if (!text.includes(')')) return undefined;
-  const fieldAt = statFields(text);
+  const fieldAt = parseStatFields(text);
   // Fields 14 to 17 are utime, stime, cutime and cstime.
   const ticks = fieldAt(14) + fieldAt(15) + fieldAt(16) + fieldAt(17);
   return {

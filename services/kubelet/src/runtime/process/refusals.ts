@@ -19,7 +19,7 @@ export function findSandboxProblem({ linux }: PodSandboxConfig): string | undefi
 
 export function findContainerProblem({ linux, mounts }: ContainerConfig): string | undefined {
   const {
-    unsupported: [unsupported] = [],
+    unsupported: [unsupportedFeature] = [],
     seccompLocalhost,
     apparmorLocalhost,
   } = linux?.securityContext ?? {};
@@ -29,7 +29,7 @@ export function findContainerProblem({ linux, mounts }: ContainerConfig): string
     return `AppArmor profile "${apparmorLocalhost}" is not supported: the process runtime applies no profiles`;
   if (mounts.some(({ recursiveReadOnly }) => recursiveReadOnly === true))
     return 'recursiveReadOnly: Enabled is not supported: the process runtime mounts nothing';
-  if (unsupported !== undefined) return `this runtime does not support ${unsupported}`;
+  if (unsupportedFeature !== undefined) return `this runtime does not support ${unsupportedFeature}`;
   return mounts.some(({ propagation }) => propagation === 'PROPAGATION_BIDIRECTIONAL')
     ? 'mountPropagation: Bidirectional is not supported: the process runtime mounts nothing'
     : undefined;

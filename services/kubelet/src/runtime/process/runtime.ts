@@ -3,7 +3,7 @@ import {
   findScriptUtility,
   type ProcessReference,
   terminalCommand,
-  terminalReport,
+  parseTerminalReport,
   type World,
 } from '@kubelab/world';
 import { ContainerEvents } from '../container-events.js';
@@ -22,7 +22,7 @@ import {
 } from '../cri.js';
 import { type ContainerStats, isContainerRequested, type StatsRequest } from '../cri-stats.js';
 import { copyImageVolumes } from '../image-volume.adapter.js';
-import { Inventory, type SharedNode } from '../inventory.js';
+import { Inventory, type SharedNodeState } from '../inventory.js';
 import { LogWriterProcess, makePipe, waitForLogDrain } from '../log-writer.js';
 import { killOverMemoryLimit } from '../memory-limits.js';
 import { readRecordedProcess } from '../recorded.js';
@@ -49,7 +49,7 @@ export interface ProcessRuntimeOptions {
   readonly imageDirectory: string;
   readonly podCidr: string;
   /** Set if the node has several runtimes. */
-  readonly shared?: SharedNode | undefined;
+  readonly shared?: SharedNodeState | undefined;
   readonly nodeIp: string;
   readonly network: NetworkMode;
   /** The interface that gets the pods' addresses. The default depends on `network`. */
@@ -175,7 +175,7 @@ export class ProcessRuntime implements ContainerRuntime {
   }
 
   StartContainer(containerId: string): Promise<void> {
-    return this.#inventory.starting(containerId, () => this.#startShim(containerId));
+    return this.#inventory.runStart(containerId, () => this.#startShim(containerId));
   }
 
   /** Starts the shim (shim.ts), which starts the container's command. */
@@ -201,9 +201,9 @@ export class ProcessRuntime implements ContainerRuntime {
       outputPath: `${directory}/shim.err`,
       detached: true,
     });
-    this.#events.started(containerId, child);
+    this.#events.track(containerId, child);
     const reference = await world.processes.referenceOf(child.pid);
-    await this.#inventory.save(containerId, {
+    await this.#inventory.saveContainer(containerId, {
       ...file,
       startedAtMs: world.clock.nowMs(),
       process: reference,
@@ -235,7 +235,7 @@ export class ProcessRuntime implements ContainerRuntime {
       ...config.envs,
       HOSTNAME: sandbox.linux?.hostname ?? sandbox.name.slice(0, 63),
       POD_IP: sandbox.ip,
-      ...this.#dns.variables(sandbox),
+      ...this.#dns.envVariables(sandbox),
       KUBELAB_MOUNTS: JSON.stringify(
         Object.fromEntries(config.mounts.map((mount) => [mount.containerPath, mount.hostPath])),
       ),
@@ -289,7 +289,7 @@ export class ProcessRuntime implements ContainerRuntime {
   /** A command at a terminal has its own session, so it does not belong to the shim's process group. */
   async #killTerminalSession(containerId: string, shim: ProcessReference): Promise<void> {
     const { world } = this.#options;
-    const terminalInfo = terminalReport(
+    const terminalInfo = parseTerminalReport(
       (await readText(world, `${this.#inventory.containerDirectory(containerId)}/tty`)) ?? '',
     );
     const leader = terminalInfo === undefined ? undefined : await world.processes.referenceOf(terminalInfo.pid);
@@ -333,7 +333,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const file = this.#inventory.requireContainer(containerId);
     const { config } = file;
     if (config.linux === undefined) return; // Created by a version without resource limits.
-    await this.#inventory.save(containerId, {
+    await this.#inventory.saveContainer(containerId, {
       ...file,
       config: { ...config, linux: { ...config.linux, resources, podResources } },
     });
@@ -359,7 +359,7 @@ export class ProcessRuntime implements ContainerRuntime {
     const { world } = this.#options;
     const directory = this.#inventory.containerDirectory(id);
     const report = await readText(world, `${directory}/tty`);
-    return [shim?.pid, terminalReport(report ?? '')?.pid, ...(await listExecPids(world, directory))].filter(
+    return [shim?.pid, parseTerminalReport(report ?? '')?.pid, ...(await listExecPids(world, directory))].filter(
       (pid) => pid !== undefined,
     );
   }
@@ -402,7 +402,7 @@ export class ProcessRuntime implements ContainerRuntime {
     if (currentFile.exitCode !== undefined) return currentFile; // A concurrent check has already recorded the exit.
     const exitCode = text === undefined || text === '' ? 137 : Number(text);
     const exitedFile: ContainerFile = { ...currentFile, exitCode, finishedAtMs: world.clock.nowMs(), interrupted };
-    await this.#inventory.save(id, exitedFile);
+    await this.#inventory.saveContainer(id, exitedFile);
     return exitedFile;
   }
 
@@ -437,12 +437,12 @@ export class ProcessRuntime implements ContainerRuntime {
     return attachToContainer(this.#options.world, {
       file: this.#inventory.requireContainer(containerId),
       directory: this.#inventory.containerDirectory(containerId),
-      status: () => this.ContainerStatus(containerId),
+      readStatus: () => this.ContainerStatus(containerId),
     });
   }
 
   async PortForward(podSandboxId: string, port: number): Promise<TcpStreams> {
-    return connectTcp(this.#inventory.sandbox(podSandboxId).ip, port);
+    return connectTcp(this.#inventory.requireSandbox(podSandboxId).ip, port);
   }
 
   ImageStatus(image: string): Promise<Image | undefined> {

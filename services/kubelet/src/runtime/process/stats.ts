@@ -33,16 +33,16 @@ export async function readProcessStats(
   leadersOf: (id: string, file: ContainerFile) => Promise<readonly number[]>,
   { withDetails = false }: StatsRequest,
 ): Promise<ContainerStats[]> {
-  const table = containers.length === 0 ? undefined : await readProcessTable();
-  if (table === undefined) return [];
+  const allProcesses = containers.length === 0 ? undefined : await readProcessTable();
+  if (allProcesses === undefined) return [];
   return Promise.all(
     containers.map(async ([id, file]) => {
       const { config, podSandboxId } = file;
       const leaders = await leadersOf(id, file);
-      const { cpuNanoSeconds, rssBytes, processes } = processUsageOf(table, leaders);
+      const { cpuNanoSeconds, rssBytes, processes } = processUsageOf(allProcesses, leaders);
       const stats = { id, podSandboxId, name: config.name, cpuNanoSeconds, memoryBytes: rssBytes, processes };
       if (!withDetails) return stats;
-      const details = await readProcessDetails(processTreeOf(table, leaders).map(({ pid }) => pid));
+      const details = await readProcessDetails(processTreeOf(allProcesses, leaders).map(({ pid }) => pid));
       const memoryLimitBytes = config.linux?.resources.memoryLimitInBytes ?? 0;
       return { ...stats, details: { usageBytes: rssBytes, memoryLimitBytes, ...details } };
     }),
@@ -53,8 +53,8 @@ export async function readProcessStats(
  * Returns the resource use of a container's processes: those in the sessions of its leaders (its shim, and
  * the command at its terminal), and all their descendants. Shared pages count once per process.
  */
-export function processUsageOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessUsage {
-  const containerProcesses = processTreeOf(table, leaders);
+export function processUsageOf(allProcesses: readonly ProcessRow[], leaders: readonly number[]): ProcessUsage {
+  const containerProcesses = processTreeOf(allProcesses, leaders);
   const sum = (valueOfRow: (row: ProcessRow) => number) =>
     containerProcesses.reduce((total, row) => total + valueOfRow(row), 0);
   return {
@@ -64,15 +64,15 @@ export function processUsageOf(table: readonly ProcessRow[], leaders: readonly n
   };
 }
 
-export function processTreeOf(table: readonly ProcessRow[], leaders: readonly number[]): ProcessRow[] {
+export function processTreeOf(allProcesses: readonly ProcessRow[], leaders: readonly number[]): ProcessRow[] {
   const childrenByPid = new Map<number, ProcessRow[]>();
-  for (const row of table) {
+  for (const row of allProcesses) {
     const siblings = childrenByPid.get(row.parentPid);
     if (siblings === undefined) childrenByPid.set(row.parentPid, [row]);
     else siblings.push(row);
   }
   const containerProcesses = new Map<number, ProcessRow>();
-  const pendingRows = table.filter(({ pid, session }) => leaders.includes(pid) || leaders.includes(session));
+  const pendingRows = allProcesses.filter(({ pid, session }) => leaders.includes(pid) || leaders.includes(session));
   for (let row = pendingRows.pop(); row !== undefined; row = pendingRows.pop()) {
     if (containerProcesses.has(row.pid)) continue;
     containerProcesses.set(row.pid, row);

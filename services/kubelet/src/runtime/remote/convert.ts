@@ -71,7 +71,7 @@ export function toSandboxConfig(
     annotations: toPairs({ ...config.annotations, [configAnnotation]: JSON.stringify(config) }),
     linux: {
       cgroupParent: placement.cgroupParent ?? '',
-      sysctls: toPairs(linux?.sysctls ?? {}).map(({ key, value }) => ({ key: withDots(key), value })),
+      sysctls: toPairs(linux?.sysctls ?? {}).map(({ key, value }) => ({ key: toDottedName(key), value })),
       securityContext: {
         namespaceOptions: toNamespaceOptions(config),
         // Runtimes accept privileged containers only in privileged sandboxes.
@@ -83,7 +83,7 @@ export function toSandboxConfig(
 }
 
 /** Runtimes only take dots between the parts of a sysctl's name. Dots within a part become slashes. */
-const withDots = (name: string) =>
+const toDottedName = (name: string) =>
   /^[^.]*\//.test(name) ? name.replace(/[./]/g, (separator) => (separator === '/' ? '.' : '/')) : name;
 
 function toNamespaceOptions({ hostNetwork, linux }: PodSandboxConfig) {
@@ -136,11 +136,11 @@ export function toContainerConfig(
       [labelKeys.container]: name,
     }),
     annotations: toPairs({ ...config.annotations, [inputsAnnotation]: formatInputs(config) }),
-    linux: config.linux === undefined ? undefined : toLinux(config.linux, sandbox, placement),
+    linux: config.linux === undefined ? undefined : toLinuxConfig(config.linux, sandbox, placement),
   };
 }
 
-function toLinux(
+function toLinuxConfig(
   { resources, securityContext: security }: LinuxContainerConfig,
   sandbox: PodSandboxConfig,
   { imageUser, node, targetId }: Parameters<typeof toContainerConfig>[2],

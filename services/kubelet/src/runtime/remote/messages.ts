@@ -29,7 +29,7 @@ export const toPairs = (record: Readonly<Record<string, string>>): Pairs =>
 export const fromPairs = (list: Pairs): Record<string, string> =>
   Object.fromEntries(list.map(({ key, value }) => [key, value]));
 
-const wholeNumber = message({ value: int(1) });
+const intValue = message({ value: int(1) });
 const namespaceModes = ['POD', 'CONTAINER', 'NODE', 'TARGET'] as const;
 const namespaceOption = message({
   network: choice(1, namespaceModes),
@@ -93,7 +93,7 @@ const image = message({
   id: text(1),
   repoTags: textList(2),
   size: int(4),
-  uid: packedReader(5, () => wholeNumber),
+  uid: packedReader(5, () => intValue),
   username: text(6),
   pinned: bool(8),
 });
@@ -117,12 +117,12 @@ const containerSecurity = message({
   capabilities: packedReader(1, () => capability),
   privileged: bool(2),
   namespaceOptions: packedReader(3, () => namespaceOption),
-  runAsUser: packedReader(5, () => wholeNumber),
+  runAsUser: packedReader(5, () => intValue),
   runAsUsername: text(6),
   readonlyRootfs: bool(7),
   supplementalGroups: intList(8),
   noNewPrivs: bool(11),
-  runAsGroup: packedReader(12, () => wholeNumber),
+  runAsGroup: packedReader(12, () => intValue),
   maskedPaths: textList(13),
   readonlyPaths: textList(14),
   seccomp: packedReader(15, () => securityProfile),
@@ -198,7 +198,7 @@ const containerStatus = message({
 });
 export type RemoteStatus = Message<typeof containerStatus>;
 
-const intValueField = (fieldNumber: number) => packedReader(fieldNumber, () => wholeNumber);
+const intValueField = (fieldNumber: number) => packedReader(fieldNumber, () => intValue);
 const statsAttributes = message({ id: text(1) });
 const cpuUsage = message({ usageCoreNanoSeconds: intValueField(2) });
 const memoryUsage = message({

@@ -21,7 +21,7 @@ interface NodeFile {
  * Returns the path in `unix:///run/containerd/containerd.sock`, or undefined if the endpoint has another
  * form.
  */
-export function socketOf(endpoint: string): string | undefined {
+export function parseSocketPath(endpoint: string): string | undefined {
   return /^(?:unix:\/\/)?(\/.+)$/.exec(endpoint)?.[1];
 }
 

@@ -14,16 +14,16 @@ interface RuntimeFeatures {
 export async function findContainerProblem(
   { runtimeHandler = '' }: PodSandboxConfig,
   { linux, mounts }: ContainerConfig,
-  status: () => Promise<RuntimeFeatures>,
-  version: () => Promise<string>,
+  getStatus: () => Promise<RuntimeFeatures>,
+  getVersion: () => Promise<string>,
 ): Promise<string | undefined> {
   const { unsupported = [], strictGroups = false } = linux?.securityContext ?? {};
   if (unsupported.length > 0) return `not supported: ${unsupported.join(', ')}`;
-  const tooOld = mounts.some(({ image }) => image) ? findImageVolumeProblem(mounts, await version()) : undefined;
-  if (tooOld !== undefined) return tooOld;
+  const versionProblem = mounts.some(({ image }) => image) ? findImageVolumeProblem(mounts, await getVersion()) : undefined;
+  if (versionProblem !== undefined) return versionProblem;
   const needsRecursiveReadOnly = mounts.some(({ recursiveReadOnly }) => recursiveReadOnly === true);
   if (!strictGroups && !needsRecursiveReadOnly) return undefined;
-  const { runtimeHandlers, features } = await status();
+  const { runtimeHandlers, features } = await getStatus();
   const handler = runtimeHandlers.find(({ name }) => name === runtimeHandler);
   if (needsRecursiveReadOnly && handler?.features?.recursiveReadOnlyMounts !== true)
     return 'recursiveReadOnly: Enabled is not supported by this runtime; it requires containerd 2 or later';

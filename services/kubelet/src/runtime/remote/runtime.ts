@@ -46,7 +46,7 @@ import {
 import { prepareContainerMounts } from './mounts.js';
 import { networkNamespaceOf } from './network-namespace.js';
 import { findContainerProblem } from './refusals.js';
-import { listPodStats, toSandboxStats, toStats } from './stats.js';
+import { listPodStats, toSandboxStats, toContainerStats } from './stats.js';
 import { openCommand, openPort } from './streams.adapter.js';
 import { subPathsFolder } from './sub-path.adapter.js';
 import { UnusedImages } from './unused-images.js';
@@ -181,7 +181,7 @@ export class RemoteRuntime implements ContainerRuntime {
       await this.#call(criMethods.stopPodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
       await this.#call(criMethods.removePodSandbox, { podSandboxId: id }, sandboxTimeoutMs);
     }
-    await removeWithMounts(this.#options.world, this.#subPaths(podSandboxId));
+    await removeWithMounts(this.#options.world, this.#subPathsDirectory(podSandboxId));
     await disk.remove(`${this.#options.dataDirectory}/pods/${podSandboxId}`);
     this.#pods.delete(podSandboxId);
   }
@@ -233,7 +233,7 @@ export class RemoteRuntime implements ContainerRuntime {
     const id = `${podSandboxId}_${config.name}_${config.attempt}`;
     const directory = this.#containerDirectory(id);
     await createLog(world, directory);
-    const mounts = await prepareContainerMounts(world, sandbox, config, this.#subPaths(id), inspectImage);
+    const mounts = await prepareContainerMounts(world, sandbox, config, this.#subPathsDirectory(id), inspectImage);
     const logPath = `containers/${config.name}_${config.attempt}/${logLinkName}`;
     const placement = { node, logDirectory: sandbox.directory, attempt: sandbox.attempt ?? 0 };
     const { containerId } = await this.#call(criMethods.createContainer, {
@@ -265,7 +265,7 @@ export class RemoteRuntime implements ContainerRuntime {
       await this.#call(criMethods.removeContainer, { containerId: id });
     }
     const { world } = this.#options;
-    await removeWithMounts(world, this.#subPaths(containerId));
+    await removeWithMounts(world, this.#subPathsDirectory(containerId));
     await world.disk.remove(this.#containerDirectory(containerId));
   }
 
@@ -287,7 +287,7 @@ export class RemoteRuntime implements ContainerRuntime {
         remoteId: container.id,
         inputs: fromPairs(container.annotations)[inputsAnnotation] ?? '',
       });
-    const statuses = await Promise.all(listedContainers.map(([id, container]) => this.#status(id, container)));
+    const statuses = await Promise.all(listedContainers.map(([id, container]) => this.#readStatus(id, container)));
     return statuses.filter((status) => status !== undefined);
   }
 
@@ -299,7 +299,7 @@ export class RemoteRuntime implements ContainerRuntime {
     for (const id of this.#statuses.keys()) if (!listedIds.has(id)) this.#statuses.delete(id);
   }
 
-  async #status(id: string, container: Container): Promise<ContainerStatus | undefined> {
+  async #readStatus(id: string, container: Container): Promise<ContainerStatus | undefined> {
     const remoteStatus = await this.#cachedStatus(container);
     if (remoteStatus === undefined) return undefined;
     return toContainerStatus(this.#options.world, { id, directory: this.#containerDirectory(id) }, container, remoteStatus);
@@ -326,7 +326,7 @@ export class RemoteRuntime implements ContainerRuntime {
 
   async ListContainerStats(request: StatsRequest = {}): Promise<ContainerStats[]> {
     const { stats } = await this.#call(criMethods.listContainerStats, { filter: this.#nodeFilter() });
-    return toStats(stats, this.#containers).filter(({ id }) => isContainerRequested(request, id));
+    return toContainerStats(stats, this.#containers).filter(({ id }) => isContainerRequested(request, id));
   }
 
   async ListPodSandboxStats(): Promise<PodSandboxStats[]> {
@@ -411,10 +411,10 @@ export class RemoteRuntime implements ContainerRuntime {
       this.#call(criMethods.listImages, {}),
       this.#call(criMethods.listContainers, {}),
     ]);
-    const used = new Set(containers.flatMap(({ image, imageRef }) => [imageRef, image?.image ?? '']));
+    const usedImages = new Set(containers.flatMap(({ image, imageRef }) => [imageRef, image?.image ?? '']));
     const nowMs = this.#options.world.clock.monotonicMs();
     const errors: unknown[] = [];
-    for (const { id } of this.#unusedImages.select(images, used, nowMs)) {
+    for (const { id } of this.#unusedImages.selectForRemoval(images, usedImages, nowMs)) {
       if (!(await isDiskFull())) break;
       await this.#call(criMethods.removeImage, { image: { image: id } }).catch((error) => errors.push(error));
     }
@@ -449,7 +449,7 @@ export class RemoteRuntime implements ContainerRuntime {
    * Returns the folder for the subPath mounts of a pod or a container. It is not in the pod's folder, whose
    * size counts as the pod's disk use.
    */
-  #subPaths(id: string): string {
+  #subPathsDirectory(id: string): string {
     return `${this.#options.dataDirectory}/${subPathsFolder}/${id.replace('_', '/')}`;
   }
 

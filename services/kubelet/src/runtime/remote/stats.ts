@@ -20,7 +20,7 @@ function pairWithKubeletIds<T extends { readonly attributes?: { readonly id: str
   });
 }
 
-export function toStats(records: readonly RemoteStats[], remoteIds: RemoteIds): ContainerStats[] {
+export function toContainerStats(records: readonly RemoteStats[], remoteIds: RemoteIds): ContainerStats[] {
   return pairWithKubeletIds(records, remoteIds).map(([id, { cpu, memory, writableLayer }]) => {
     const [podSandboxId = '', name = ''] = id.split('_');
     return {

@@ -93,7 +93,7 @@ function upgrade(url: string, protocol: string): Promise<Socket> {
 }
 
 function transportOf(socket: Socket): ByteTransport {
-  const source = async function* (): AsyncGenerator<Uint8Array> {
+  const readSocket = async function* (): AsyncGenerator<Uint8Array> {
     try {
       yield* socket;
     } catch {
@@ -101,7 +101,7 @@ function transportOf(socket: Socket): ByteTransport {
     }
   };
   return {
-    source: source(),
+    source: readSocket(),
     write: (data) =>
       new Promise((resolve) => {
         if (socket.destroyed || socket.writableEnded) resolve();

@@ -22,14 +22,14 @@ export class UnusedImages {
   readonly #lastUsedAtMs = new Map<string, number>();
 
   /**
-   * Returns the images that may be removed, least recently used first. `used` has the ids and names of the
+   * Returns the images that may be removed, least recently used first. `usedReferences` has the ids and names of the
    * images of all containers.
    */
-  select(images: readonly RemoteImage[], used: ReadonlySet<string>, nowMs: number): RemoteImage[] {
+  selectForRemoval(images: readonly RemoteImage[], usedReferences: ReadonlySet<string>, nowMs: number): RemoteImage[] {
     const existingIds = new Set(images.map(({ id }) => id));
     for (const id of this.#lastUsedAtMs.keys()) if (!existingIds.has(id)) this.#lastUsedAtMs.delete(id);
     for (const { id, repoTags } of images) {
-      const isUsed = used.has(id) || repoTags.some((name) => used.has(name));
+      const isUsed = usedReferences.has(id) || repoTags.some((name) => usedReferences.has(name));
       if (isUsed || !this.#lastUsedAtMs.has(id)) this.#lastUsedAtMs.set(id, nowMs);
     }
     const lastUseTimeOf = ({ id }: RemoteImage) => this.#lastUsedAtMs.get(id) ?? nowMs;

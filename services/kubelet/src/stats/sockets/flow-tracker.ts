@@ -128,7 +128,7 @@ function isStalled({ state, retries, sinceAckMs }: KernelSocket, previousSocket:
 
 function mergeFlows(a: SocketFlow, b: SocketFlow | undefined): SocketFlow {
   if (b === undefined) return a;
-  const timeOf = (pick: typeof Math.min, field: 'stalledSinceMs' | 'lastReceivedMs') => {
+  const pickTime = (pick: typeof Math.min, field: 'stalledSinceMs' | 'lastReceivedMs') => {
     const times = [a[field], b[field]].filter((timeMs) => timeMs !== undefined);
     return times.length === 0 ? undefined : pick(...times);
   };
@@ -136,10 +136,10 @@ function mergeFlows(a: SocketFlow, b: SocketFlow | undefined): SocketFlow {
     ...a,
     connections: a.connections + b.connections,
     stalled: a.stalled + b.stalled,
-    stalledSinceMs: timeOf(Math.min, 'stalledSinceMs'),
+    stalledSinceMs: pickTime(Math.min, 'stalledSinceMs'),
     sentBytes: a.sentBytes + b.sentBytes,
     receivedBytes: a.receivedBytes + b.receivedBytes,
-    lastReceivedMs: timeOf(Math.max, 'lastReceivedMs'),
+    lastReceivedMs: pickTime(Math.max, 'lastReceivedMs'),
     retransmits: a.retransmits + b.retransmits,
   };
 }

@@ -21,17 +21,17 @@ const udpRequests = [udpListenersRequest('INET'), udpListenersRequest('INET6')];
  * are looked up, which costs microseconds.
  */
 export class NetworkReader {
-  readonly #table: SocketTable;
+  readonly #socketTable: SocketTable;
   readonly #namespacePath: string;
   #connections: readonly KernelSocket[] = [];
   #lookupRequests: readonly Uint8Array[] | undefined;
-  #udp: SocketLists['udp'];
+  #udpListeners: SocketLists['udp'];
   #readingCount = 0;
   readingsSinceScan = 0;
 
   /** An empty `namespacePath` selects the kubelet's own namespace. */
   constructor(table: SocketTable, namespacePath: string) {
-    this.#table = table;
+    this.#socketTable = table;
     this.#namespacePath = namespacePath;
   }
 
@@ -41,15 +41,15 @@ export class NetworkReader {
     this.readingsSinceScan = isScan ? 0 : this.readingsSinceScan + 1;
     const [tcp, udp] = await Promise.all([
       isScan ? this.#scan() : this.#readKnownSockets(),
-      this.#readingCount % udpReadingInterval === 0 ? this.#readUdp() : this.#udp,
+      this.#readingCount % udpReadingInterval === 0 ? this.#readUdp() : this.#udpListeners,
     ]);
-    this.#udp = udp;
+    this.#udpListeners = udp;
     this.#readingCount += 1;
     return { tcp, udp, hasSkippedScans };
   }
 
   async #scan(): Promise<KernelSocket[]> {
-    const sockets = await this.#table.list(allTcpRequest, this.#namespacePath);
+    const sockets = await this.#socketTable.list(allTcpRequest, this.#namespacePath);
     this.#connections = sockets.filter(({ state, inode }) => state !== 'listening' && inode !== 0);
     this.#lookupRequests = undefined;
     return sockets;
@@ -58,15 +58,15 @@ export class NetworkReader {
   async #readKnownSockets(): Promise<KernelSocket[]> {
     this.#lookupRequests ??= this.#connections.map(tcpLookupRequest);
     const [listeners, connections] = await Promise.all([
-      this.#table.list(tcpListenersRequest, this.#namespacePath),
-      this.#table.lookUp(this.#lookupRequests, this.#namespacePath),
+      this.#socketTable.list(tcpListenersRequest, this.#namespacePath),
+      this.#socketTable.lookUp(this.#lookupRequests, this.#namespacePath),
     ]);
     return listeners.concat(connections.filter((socket) => socket !== undefined));
   }
 
   async #readUdp(): Promise<SocketLists['udp']> {
     try {
-      return (await Promise.all(udpRequests.map((request) => this.#table.list(request, this.#namespacePath)))).flat();
+      return (await Promise.all(udpRequests.map((request) => this.#socketTable.list(request, this.#namespacePath)))).flat();
     } catch (error) {
       if (codeOf(error) === 'ENOENT') return undefined;
       throw error;

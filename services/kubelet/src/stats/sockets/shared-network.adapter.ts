@@ -15,7 +15,7 @@ export class SharedNetwork {
   /** The sandbox ID of each socket inode. */
   #sandboxByInode = new Map<number, string>();
   /** Pods with a process whose files the kubelet may not list. */
-  #unreadable = new Set<string>();
+  #unreadablePodIds = new Set<string>();
   /**
    * The cookies (unique kernel ids) of the sockets that existed at the latest search, and at the previous
    * sample.
@@ -24,17 +24,17 @@ export class SharedNetwork {
   #previousCookies = new Set<number>();
 
   /** Returns the sockets of each readable pod by its sandbox ID. */
-  async split(nodeSockets: SocketLists, pods: readonly SharedNetworkPod[]): Promise<Map<string, SocketLists>> {
+  async groupByPod(nodeSockets: SocketLists, pods: readonly SharedNetworkPod[]): Promise<Map<string, SocketLists>> {
     const sockets = [...nodeSockets.tcp, ...(nodeSockets.udp ?? [])].filter(({ inode }) => inode !== 0);
     const isNew = ({ cookie }: KernelSocket) => !this.#searchedCookies.has(cookie);
     const needsSearch =
       nodeSockets.tcp.some((socket) => socket.state === 'listening' && isNew(socket)) ||
       sockets.some((socket) => this.#previousCookies.has(socket.cookie) && isNew(socket));
     this.#previousCookies = new Set(sockets.map(({ cookie }) => cookie));
-    if (needsSearch) await this.#search(pods);
+    if (needsSearch) await this.#findSocketOwners(pods);
     const socketsByPod = new Map<string, { tcp: KernelSocket[]; udp: KernelSocket[] | undefined }>();
     for (const { sandbox } of pods) {
-      if (!this.#unreadable.has(sandbox.id)) socketsByPod.set(sandbox.id, { tcp: [], udp: nodeSockets.udp && [] });
+      if (!this.#unreadablePodIds.has(sandbox.id)) socketsByPod.set(sandbox.id, { tcp: [], udp: nodeSockets.udp && [] });
     }
     for (const protocol of ['tcp', 'udp'] as const) {
       for (const socket of nodeSockets[protocol] ?? [])
@@ -43,12 +43,12 @@ export class SharedNetwork {
     return socketsByPod;
   }
 
-  async #search(pods: readonly SharedNetworkPod[]): Promise<void> {
-    const table = (await readProcessTable()) ?? [];
+  async #findSocketOwners(pods: readonly SharedNetworkPod[]): Promise<void> {
+    const allProcesses = (await readProcessTable()) ?? [];
     this.#sandboxByInode = new Map();
-    this.#unreadable = new Set();
+    this.#unreadablePodIds = new Set();
     for (const { sandbox, leaders } of pods) {
-      const processes = processTreeOf(table, await leaders());
+      const processes = processTreeOf(allProcesses, await leaders());
       try {
         // Skip zombie processes, recognized by an RSS of 0, because only root may list their files.
         const inodes = processes
@@ -57,7 +57,7 @@ export class SharedNetwork {
         for (const inode of inodes) this.#sandboxByInode.set(inode, sandbox.id);
       } catch (error) {
         if (codeOf(error) !== 'EACCES') throw error;
-        this.#unreadable.add(sandbox.id);
+        this.#unreadablePodIds.add(sandbox.id);
       }
       await setImmediate();
     }
@@ -66,14 +66,14 @@ export class SharedNetwork {
 }
 
 function socketInodesOf(pid: number): number[] {
-  const descriptors = unlessGone(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  const descriptors = ignoreMissing(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
   return descriptors.flatMap((descriptor) => {
-    const target = unlessGone(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`));
+    const target = ignoreMissing(() => readlinkSync(`/proc/${pid}/fd/${descriptor}`));
     return target?.startsWith('socket:[') ? Number.parseInt(target.slice('socket:['.length), 10) : [];
   });
 }
 
-function unlessGone<T>(read: () => T): T | undefined {
+function ignoreMissing<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {

@@ -27,9 +27,9 @@ interface SocketSamplerDependencies {
  */
 export class SocketSampler {
   readonly #dependencies: SocketSamplerDependencies;
-  readonly #table = new SocketTable();
+  readonly #socketTable = new SocketTable();
   readonly #sharedNetwork = new SharedNetwork();
-  readonly #nodeReader = new NetworkReader(this.#table, '');
+  readonly #nodeReader = new NetworkReader(this.#socketTable, '');
   /** By the path of the network namespace. */
   #readers = new Map<string, NetworkReader>();
   #trackers = new Map<string, FlowTracker>();
@@ -50,7 +50,7 @@ export class SocketSampler {
   stop(): void {
     this.#isStopped = true;
     this.#timer?.cancel();
-    this.#table.close();
+    this.#socketTable.close();
   }
 
   async sample(): Promise<SocketSample> {
@@ -76,7 +76,7 @@ export class SocketSampler {
   }
 
   #schedule(delayMs: number): void {
-    if (this.#isStopped) this.#table.close();
+    if (this.#isStopped) this.#socketTable.close();
     else this.#timer = this.#dependencies.timers.setTimeout(() => void this.#recordSample(), delayMs);
   }
 
@@ -100,18 +100,18 @@ export class SocketSampler {
 
   /** Returns the sockets by sandbox ID. It omits unreadable pods, and rejects if all are unreadable. */
   async #readPods(sources: readonly SocketSource[]): Promise<Map<string, SocketLists>> {
-    if (sources.length === 0) this.#table.close();
+    if (sources.length === 0) this.#socketTable.close();
     const sharedNetworkPods = sources.filter((source) => 'leaders' in source);
     const socketsByPod =
       sharedNetworkPods.length === 0
         ? new Map<string, SocketLists>()
-        : await this.#sharedNetwork.split(await this.#nodeReader.read({ scan: true }), sharedNetworkPods);
+        : await this.#sharedNetwork.groupByPod(await this.#nodeReader.read({ scan: true }), sharedNetworkPods);
     const namespaces = sources
       .filter((source) => 'namespacePath' in source)
       .map(({ sandbox: { id }, namespacePath: path }) => ({
         id,
         path,
-        reader: this.#readers.get(path) ?? new NetworkReader(this.#table, path),
+        reader: this.#readers.get(path) ?? new NetworkReader(this.#socketTable, path),
       }))
       .sort((a, b) => b.reader.readingsSinceScan - a.reader.readingsSinceScan);
     this.#readers = new Map(namespaces.map(({ path, reader }) => [path, reader]));

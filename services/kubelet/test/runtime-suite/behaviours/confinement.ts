@@ -24,7 +24,7 @@ export const confinement: readonly Behaviour[] = [
         'stat -c "%u:%g %n" /usr /data /etc/hosts /data/new',
         'echo complete; exec sleep 300',
       ];
-      const withUserNamespace = (name: string) =>
+      const createUserNamespacePod = (name: string) =>
         createPod(node, name, {
           hostUsers: false,
           volumes: [{ name: 'data', emptyDir: {} }],
@@ -32,7 +32,7 @@ export const confinement: readonly Behaviour[] = [
             scriptContainer(checkScript.join('\n'), { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
           ],
         });
-      const pods = [withUserNamespace('users-1'), withUserNamespace('users-2')] as const;
+      const pods = [createUserNamespacePod('users-1'), createUserNamespacePod('users-2')] as const;
       const rangeStarts = new Set<string>();
       for (const pod of pods) {
         await pod.until('started or refused', () => pod.events().find((text) => /Started|Failed/.test(text)));
@@ -63,7 +63,7 @@ export const confinement: readonly Behaviour[] = [
           ...neverRestart,
           containers: [scriptContainer(checkScript, withSeccomp(type, addedCapabilities))],
         }).output();
-      const [filteredOutput, adminOutput, unconfined] = await Promise.all([
+      const [filteredOutput, adminOutput, unconfinedOutput] = await Promise.all([
         runCheckScript('filtered', 'RuntimeDefault', []),
         runCheckScript('admin', 'RuntimeDefault', ['SYS_ADMIN']),
         runCheckScript('free', 'Unconfined', ['SYS_ADMIN']),
@@ -76,7 +76,7 @@ export const confinement: readonly Behaviour[] = [
       });
       await execPod.untilReady();
       assert.match(await execPod.exec('grep', '-w', 'Seccomp', '/proc/self/status'), /Seccomp:\s+2/);
-      assert.match(unconfined, /Seccomp:\s+0[\s\S]*unshared/);
+      assert.match(unconfinedOutput, /Seccomp:\s+0[\s\S]*unshared/);
     },
   },
   {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { KubeObject } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, scriptContainer, TestPod, textOf, uniqueName, world } from '../harness.js';
+import { type TestNode, scriptContainer, TestPod, readText, uniqueName, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
@@ -188,20 +188,20 @@ export const fileBehaviours: readonly Behaviour[] = [
           },
         ],
       });
-      assert.equal((await pod.terminated()).exitCode, 0);
+      assert.equal((await pod.untilTerminated()).exitCode, 0);
       assert.equal(new TextDecoder().decode(await world.disk.readFile(`${hostDirectory}/answer`)), 'from the host');
     },
   },
   {
     name: 'a subPath cannot leave its volume through a link',
     run: async (node) => {
-      const secret = `${node.directory}/not-the-pods`;
-      await world.disk.makeDirectory(secret);
+      const outsideDirectory = `${node.directory}/not-the-pods`;
+      await world.disk.makeDirectory(outsideDirectory);
       const mount = { name: 'data', mountPath: '/data' };
       const pod = createPod(node, 'sub-path-link', {
         volumes: [{ name: 'data', emptyDir: {} }],
         initContainers: [
-          { name: 'leaves', command: ['ln', '-s', secret, '/data/out'], volumeMounts: [mount] },
+          { name: 'leaves', command: ['ln', '-s', outsideDirectory, '/data/out'], volumeMounts: [mount] },
           { name: 'stays', command: ['ln', '-s', '.', '/data/in'], volumeMounts: [mount] },
         ],
         containers: [
@@ -220,7 +220,7 @@ export const fileBehaviours: readonly Behaviour[] = [
       );
       assert.match(waitingState.message ?? '', /failed to prepare subPath .* points outside the volume/);
       await pod.until('the other container runs', () => pod.status()?.state?.running);
-      assert.deepEqual(await world.disk.list(secret), []);
+      assert.deepEqual(await world.disk.list(outsideDirectory), []);
       await pod.delete(0);
     },
   },
@@ -294,18 +294,18 @@ export const fileBehaviours: readonly Behaviour[] = [
         ],
       });
       await pod.untilReady();
-      const session = await pod.talk([
+      const session = await pod.startExec([
         'sh',
         '-c',
         'read line; echo "$line $COLOUR"; echo bad >&2; touch here; exit 7',
       ]);
       await session.write(new TextEncoder().encode('hello\n'));
       session.endInput();
-      const [stdout, stderr] = await Promise.all([textOf(session.stdout), textOf(session.stderr)]);
+      const [stdout, stderr] = await Promise.all([readText(session.stdout), readText(session.stderr)]);
       assert.deepEqual([stdout, stderr, await session.exited], ['hello green\n', 'bad\n', 7]);
       assert.equal(await pod.exec('ls', '/data'), 'here\n');
       assert.match(await pod.exec('env'), /^dotted\.name=kept$/m);
-      const missingProgramExec = pod.talk(['nothing-of-this-name']).then(({ exited }) => exited);
+      const missingProgramExec = pod.startExec(['nothing-of-this-name']).then(({ exited }) => exited);
       await assert.rejects(missingProgramExec, /executable file not found in \$PATH/);
     },
   },
@@ -314,7 +314,7 @@ export const fileBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'exec-tty', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
-      const session = await pod.talk(
+      const session = await pod.startExec(
         [
           'sh',
           '-c',
@@ -323,16 +323,16 @@ export const fileBehaviours: readonly Behaviour[] = [
         true,
       );
       await session.resize({ columns: 101, rows: 33 });
-      const output = textOf(session.stdout);
+      const output = readText(session.stdout);
       await session.write(new TextEncoder().encode('typed\n'));
       assert.match(await output, /\d+ \d+[\s\S]*<typed>/);
       assert.equal(await session.exited, 3);
       // A command may exit before its terminal is read. Its output must still be complete, and the stream
       // must close.
       for (let round = 0; round < 5; round += 1) {
-        const short = await pod.talk(['echo', 'short'], true);
-        assert.match(await textOf(short.stdout), /^short\r\n/);
-        short.close();
+        const shortSession = await pod.startExec(['echo', 'short'], true);
+        assert.match(await readText(shortSession.stdout), /^short\r\n/);
+        shortSession.close();
       }
     },
   },
@@ -347,11 +347,11 @@ export const fileBehaviours: readonly Behaviour[] = [
       });
       await pod.untilReady();
       const streams = await node.kubelet.runtime.Attach(await pod.containerId());
-      const output = textOf(streams.stdout);
+      const output = readText(streams.stdout);
       await streams.write(new TextEncoder().encode('one\ntwo\n'));
       streams.endInput();
       assert.equal(await output, '<one>\n<two>\nend\n');
-      assert.equal((await pod.terminated()).exitCode, 0);
+      assert.equal((await pod.untilTerminated()).exitCode, 0);
     },
   },
   {
@@ -362,7 +362,7 @@ export const fileBehaviours: readonly Behaviour[] = [
         containers: [scriptContainer('test -t 0 && test -t 1 && echo $TERM; exit 6', { tty: true, stdin: true })],
       });
       assert.match(await pod.output(), /xterm/);
-      assert.equal((await pod.terminated()).exitCode, 6);
+      assert.equal((await pod.untilTerminated()).exitCode, 6);
     },
   },
 ];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Container } from '@kubelab/api';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, scriptContainer, TestPod, textOf } from '../harness.js';
+import { type TestNode, scriptContainer, TestPod, readText } from '../harness.js';
 
 /** The runtimes that skip most of these tests, with the reason. */
 const unsupportedBy = { process: 'processes have no OCI images' };
@@ -14,7 +14,7 @@ const createAppPod = (node: TestNode, name: string, container: Container, spec: 
     ...spec,
   });
 
-const withImageVolume = (node: TestNode, name: string, reference: string, container: Container) =>
+const createImageVolumePod = (node: TestNode, name: string, reference: string, container: Container) =>
   TestPod.create(node, name, {
     restartPolicy: 'Never',
     volumes: [{ name: 'image', image: { reference } }],
@@ -28,7 +28,7 @@ export const imageSettings: readonly Behaviour[] = [
     sinceContainerd: '2.2',
     unsupportedBy,
     rejectedBy: { cri: /image volumes need containerd 2\.1/ },
-    createRejectedPod: (node, name) => withImageVolume(node, name, 'app', scriptContainer('true')),
+    createRejectedPod: (node, name) => createImageVolumePod(node, name, 'app', scriptContainer('true')),
     run: async (node) => {
       const mountsWithSubPath = (mountPath: string, subPath: string) => ({
         volumeMounts: [
@@ -37,14 +37,14 @@ export const imageSettings: readonly Behaviour[] = [
         ],
       });
       const scriptText = 'cat /image/data/seed /part/seed; touch /part/x 2>&1; grep " /image " /proc/mounts';
-      const pod = withImageVolume(node, 'of-image', 'app', scriptContainer(scriptText, mountsWithSubPath('/part', 'opt/data')));
+      const pod = createImageVolumePod(node, 'of-image', 'app', scriptContainer(scriptText, mountsWithSubPath('/part', 'opt/data')));
       assert.match(await pod.output(), /^(of the image\n){2}.*Read-only file system\n.* ro,.*nodev/);
       for (const [name, reference, overrides, expectedEvent] of [
         ['image-lacks', 'app', mountsWithSubPath('/part', 'var/run'), /"var\/run" is not a folder of the image/],
         ['image-absent', 'absent', {}, /Failed to pull image "absent"/],
         ['image-nested', 'app', mountsWithSubPath('/image/new', 'data'), /Failed .*\/image\/new|read-only/i],
       ] as const) {
-        const failingPod = withImageVolume(node, name, reference, scriptContainer('true', overrides));
+        const failingPod = createImageVolumePod(node, name, reference, scriptContainer('true', overrides));
         await failingPod.until(String(expectedEvent), () => expectedEvent.test(failingPod.events().join('\n')));
       }
     },
@@ -56,7 +56,7 @@ export const imageSettings: readonly Behaviour[] = [
       const command = ['sh', '-c', 'cat $0; rm $0', '/image/image.json'];
       for (const name of ['of-folder', 'of-folder-again'])
         assert.match(
-          await withImageVolume(node, name, 'greeting', { name: 'main', command }).output(),
+          await createImageVolumePod(node, name, 'greeting', { name: 'main', command }).output(),
           /GREETING/,
         );
     },
@@ -159,10 +159,10 @@ export const imageSettings: readonly Behaviour[] = [
       const missingPathPod = createAppPod(node, 'absent-path', { name: 'main', command: ['/opt/absent'] });
       assert.equal(await equalsSignPod.output(), 'script echo x\n');
       assert.match(await noShebangPod.output(), /exec format error/i);
-      assert.ok([1, 255].includes((await noShebangPod.terminated()).exitCode), 'runc has 255 from version 1.2 on');
-      assert.match((await directoryPod.terminated()).message ?? '', /exec: .*(permission denied|is a directory)/);
+      assert.ok([1, 255].includes((await noShebangPod.untilTerminated()).exitCode), 'runc has 255 from version 1.2 on');
+      assert.match((await directoryPod.untilTerminated()).message ?? '', /exec: .*(permission denied|is a directory)/);
       assert.match(
-        (await missingPathPod.terminated()).message ?? '',
+        (await missingPathPod.untilTerminated()).message ?? '',
         /stat \/opt\/absent: no such file or directory/,
       );
     },
@@ -177,17 +177,17 @@ export const imageSettings: readonly Behaviour[] = [
         'streams',
         scriptContainer('echo up >/dev/stderr; exec sleep 60', { readinessProbe }),
       );
-      const terminal = createAppPod(node, 'streams-tty', scriptContainer('echo $(tty) >/dev/stderr', { tty: true }));
+      const ttyPod = createAppPod(node, 'streams-tty', scriptContainer('echo $(tty) >/dev/stderr', { tty: true }));
       await pod.untilLogged('up');
       await pod.untilReady();
-      const pipedSession = await pod.talk(['sh', '-c', 'cat /dev/stdin >/dev/stderr']);
+      const pipedSession = await pod.startExec(['sh', '-c', 'cat /dev/stdin >/dev/stderr']);
       await pipedSession.write(new TextEncoder().encode('through'));
       pipedSession.endInput();
-      assert.equal(await textOf(pipedSession.stderr), 'through');
-      const ttySession = await pod.talk(['sh', '-c', 'tty >/dev/stderr'], true);
-      assert.match(await textOf(ttySession.stdout), /^\/dev\/pts\/\d+\r\n$/);
+      assert.equal(await readText(pipedSession.stderr), 'through');
+      const ttySession = await pod.startExec(['sh', '-c', 'tty >/dev/stderr'], true);
+      assert.match(await readText(ttySession.stdout), /^\/dev\/pts\/\d+\r\n$/);
       for (const streams of [pipedSession, ttySession]) streams.close();
-      assert.match(await terminal.output(), /^\/dev\/pts\/0\r?\n$/);
+      assert.match(await ttyPod.output(), /^\/dev\/pts\/0\r?\n$/);
     },
   },
 ];

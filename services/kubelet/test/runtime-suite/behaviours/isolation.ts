@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readlink } from 'node:fs/promises';
 import { get } from 'node:http';
 import type { Behaviour } from '../behaviour.js';
-import { type TestNode, scriptContainer, TestPod, textOf, uniqueName, world } from '../harness.js';
+import { type TestNode, scriptContainer, TestPod, readText, uniqueName, world } from '../harness.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;
@@ -114,7 +114,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
       assert.match(await getViaPortForward(node, 'uid-forward-inside'), /from within$/);
       const closedPortForward = node.kubelet.runtime
         .PortForward('uid-forward-inside', 9)
-        .then(({ data }) => textOf(data));
+        .then(({ data }) => readText(data));
       await assert.rejects(closedPortForward, /connection refused/i);
     },
   },
@@ -303,7 +303,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
         ],
       });
       assert.equal(await pod.output(), '1234\n2345\n2345 3456 4567\n1234:4567\nno\nout\n');
-      assert.equal((await pod.terminated()).message, 'why\n');
+      assert.equal((await pod.untilTerminated()).message, 'why\n');
     },
   },
   {
@@ -336,7 +336,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
         ...neverRestart,
         containers: [scriptContainer(text, withCapabilities([], ['ALL']))],
       });
-      const withOneCapability = createPod(node, 'caps-one', {
+      const oneCapPod = createPod(node, 'caps-one', {
         ...neverRestart,
         containers: [scriptContainer(text, withCapabilities(['NET_BIND_SERVICE'], ['ALL']))],
       });
@@ -344,7 +344,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
       const defaultMask = node.runtimeName === 'cri' ? 'a80425fb' : 'a00425fb';
       assert.match(await defaultCapsPod.output(), new RegExp(`CapBnd:\\t00000000${defaultMask}\\nNoNewPrivs:\\t0`));
       assert.match(await noCapsPod.output(), /CapBnd:\t0000000000000000\nNoNewPrivs:\t1/);
-      assert.match(await withOneCapability.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
+      assert.match(await oneCapPod.output(), /CapBnd:\t0000000000000400\nNoNewPrivs:\t1/);
     },
   },
   {
@@ -408,7 +408,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
         restartPolicy: 'Never',
         containers: [scriptContainer('true', { securityContext })],
       });
-      assert.equal((await pod.terminated()).exitCode, 0);
+      assert.equal((await pod.untilTerminated()).exitCode, 0);
       await pod.until('the warning', () => pod.events().join().includes('without SELinux options'));
     },
   },
@@ -417,10 +417,10 @@ export const isolationBehaviours: readonly Behaviour[] = [
 const sysctls = [{ name: 'net.ipv4.ip_unprivileged_port_start', value: '81' }];
 
 /** Returns the response to a request through a forwarded port. */
-async function getViaPortForward(node: TestNode, sandbox: string): Promise<string> {
-  const streams = await node.kubelet.runtime.PortForward(sandbox, 8080);
+async function getViaPortForward(node: TestNode, sandboxId: string): Promise<string> {
+  const streams = await node.kubelet.runtime.PortForward(sandboxId, 8080);
   await streams.write(new TextEncoder().encode('GET / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n'));
-  const text = await textOf(streams.data);
+  const text = await readText(streams.data);
   streams.close();
   return text;
 }

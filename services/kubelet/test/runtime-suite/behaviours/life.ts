@@ -10,7 +10,7 @@ const withDataVolume = { volumes: [{ name: 'data', emptyDir: {} }] };
  * runtime does not translate absolute mount paths inside a script.
  */
 const inDataVolume = { volumeMounts: [{ name: 'data', mountPath: '/data' }], workingDir: '/data' };
-const sh = (text: string) => ({ exec: { command: ['sh', '-c', text] } });
+const execAction = (text: string) => ({ exec: { command: ['sh', '-c', text] } });
 const serverScript = (response: string, port = 8080) =>
   `require('node:http').createServer((q, r) => r.end(${JSON.stringify(response)})).listen(${port})`;
 
@@ -46,7 +46,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         createTestPod(node, `exits-${code}`, { ...neverRestart, containers: [scriptContainer(`sleep 0.5; exit ${code}`)] }),
       );
       for (const [index, pod] of pods.entries()) {
-        const { exitCode, reason, startedAt, finishedAt } = await pod.terminated();
+        const { exitCode, reason, startedAt, finishedAt } = await pod.untilTerminated();
         assert.equal(exitCode, exitCodes[index]);
         assert.equal(reason, exitCode === 0 ? 'Completed' : 'Error');
         assert.ok(startedAt !== undefined && finishedAt !== undefined && startedAt <= finishedAt);
@@ -65,7 +65,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
           ),
         ],
       });
-      assert.equal((await pod.terminated()).exitCode, 7);
+      assert.equal((await pod.untilTerminated()).exitCode, 7);
     },
   },
   {
@@ -132,7 +132,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         name: 'side',
         restartPolicy: 'Always',
         startupProbe: {
-          ...sh('test -s order'),
+          ...execAction('test -s order'),
           periodSeconds: 1,
           timeoutSeconds: 10,
           failureThreshold: 60,
@@ -158,10 +158,10 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         containers: [
           scriptContainer('sleep 0.3; touch started; exec sleep 60', {
             ...inDataVolume,
-            startupProbe: { ...sh('test -e started'), ...probeTiming },
-            readinessProbe: { ...sh('test -e ready'), ...probeTiming, failureThreshold: 1 },
+            startupProbe: { ...execAction('test -e started'), ...probeTiming },
+            readinessProbe: { ...execAction('test -e ready'), ...probeTiming, failureThreshold: 1 },
             livenessProbe: {
-              ...sh('test ! -e dead'),
+              ...execAction('test ! -e dead'),
               periodSeconds: 1,
               failureThreshold: 1,
               terminationGracePeriodSeconds: 1,
@@ -209,7 +209,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         containers: [
           scriptContainer('trap "cat hooks; exit 5" TERM; while :; do sleep 0.05; done', {
             ...inDataVolume,
-            lifecycle: { postStart: sh('echo post >>hooks'), preStop: sh('echo pre >>hooks') },
+            lifecycle: { postStart: execAction('echo post >>hooks'), preStop: execAction('echo pre >>hooks') },
           }),
         ],
       });
@@ -239,10 +239,10 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       });
       await pod.untilLogged('up');
       await pod.untilReady();
-      const startedMs = world.clock.monotonicMs();
+      const deletedAtMs = world.clock.monotonicMs();
       const [finalStatus] = await pod.delete(1);
       assert.equal(finalStatus?.state?.terminated?.exitCode, 137);
-      assert.ok(world.clock.monotonicMs() - startedMs >= 950, 'the grace period has passed');
+      assert.ok(world.clock.monotonicMs() - deletedAtMs >= 950, 'the grace period has passed');
     },
   },
   {
@@ -278,9 +278,9 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       const logFallbackPod = createScriptPod('message-log', 'echo the log; exit 1', {
         terminationMessagePolicy: 'FallbackToLogsOnError',
       });
-      assert.equal((await defaultPathPod.terminated()).message, 'why\n');
-      assert.equal((await customPathPod.terminated()).message, 'there\n');
-      assert.equal((await logFallbackPod.terminated()).message, 'the log\n');
+      assert.equal((await defaultPathPod.untilTerminated()).message, 'why\n');
+      assert.equal((await customPathPod.untilTerminated()).message, 'there\n');
+      assert.equal((await logFallbackPod.untilTerminated()).message, 'the log\n');
     },
   },
   {
@@ -305,10 +305,10 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         ...neverRestart,
         containers: [{ name: 'main', command: ['no-such'] }],
       });
-      const terminated = await pod.terminated();
-      assert.equal(terminated.exitCode, 128);
-      assert.equal(terminated.reason, 'StartError');
-      assert.match(terminated.message ?? '', /exec: "no-such": executable file not found/);
+      const terminatedState = await pod.untilTerminated();
+      assert.equal(terminatedState.exitCode, 128);
+      assert.equal(terminatedState.reason, 'StartError');
+      assert.match(terminatedState.message ?? '', /exec: "no-such": executable file not found/);
       await pod.until('failed', () => pod.pod?.status?.phase === 'Failed');
     },
   },

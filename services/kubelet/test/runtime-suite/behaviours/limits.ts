@@ -26,7 +26,7 @@ export const limitBehaviours: readonly Behaviour[] = [
           },
         ],
       });
-      const { reason, exitCode } = await pod.terminated();
+      const { reason, exitCode } = await pod.untilTerminated();
       assert.deepEqual([reason, exitCode], ['OOMKilled', 137]);
     },
   },
@@ -83,11 +83,11 @@ export const limitBehaviours: readonly Behaviour[] = [
         )?.cpuNanoSeconds ?? 0;
       const [startedAtMs, startCpuNs] = [world.clock.monotonicMs(), await readCpuUsageNs()];
       await world.timers.sleep(1_500);
-      const tookMs = world.clock.monotonicMs() - startedAtMs;
+      const elapsedMs = world.clock.monotonicMs() - startedAtMs;
       // A limit of 50m allows 5 ms of CPU time per 100 ms. The margin covers container startup.
       assert.ok(
-        ((await readCpuUsageNs()) - startCpuNs) / 1e6 < tookMs * 0.15 + 20,
-        `${((await readCpuUsageNs()) - startCpuNs) / 1e6} of ${tookMs} ms`,
+        ((await readCpuUsageNs()) - startCpuNs) / 1e6 < elapsedMs * 0.15 + 20,
+        `${((await readCpuUsageNs()) - startCpuNs) / 1e6} of ${elapsedMs} ms`,
       );
       if (node.runtimeName === 'namespace') {
         const metricValue = await scrapeCadvisor(node, 'cpu');

@@ -128,7 +128,7 @@ export const volumeOwnership: readonly Behaviour[] = [
       await chmod(`${path}/old`, 0o600);
       assert.equal(await readPermissions('OnRootMismatch'), '0 2000 2770\n0 2000 600\n');
       assert.equal(await readPermissions('Always'), '0 2000 2770\n0 2000 660\n');
-      const user = TestPod.create(node, 'local-user', {
+      const podUsingVolume = TestPod.create(node, 'local-user', {
         securityContext: { fsGroup: 2000 },
         volumes: [{ name: 'v', ...volume }],
         containers: [
@@ -137,7 +137,7 @@ export const volumeOwnership: readonly Behaviour[] = [
           }),
         ],
       });
-      await user.untilLogged('changed');
+      await podUsingVolume.untilLogged('changed');
       assert.equal(
         await readPermissions('Always'),
         '0 2000 2770\n0 2000 600\n',

@@ -23,7 +23,7 @@ export const processBehaviours: readonly Behaviour[] = [
         containers: [scriptContainer('pwd', { workingDir: '/proc/no$(id -u)', securityContext: { runAsUser: 1000 } })],
       });
       assert.equal(await unusualPathPod.output(), `${unusualPath}\n`);
-      const { reason, message = '' } = await invalidPathPod.terminated();
+      const { reason, message = '' } = await invalidPathPod.untilTerminated();
       assert.equal(reason, 'StartError');
       assert.doesNotMatch(message, /no0/);
     },
@@ -63,16 +63,16 @@ export const processBehaviours: readonly Behaviour[] = [
     run: async (node) => {
       const pod = createPod(node, 'background', { containers: [scriptContainer('exec sleep 60')] });
       await pod.untilReady();
-      const session = await pod.talk(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
+      const session = await pod.startExec(['sh', '-c', 'sleep 771 >/dev/null 2>&1 &']);
       assert.equal(await session.exited, 0);
       session.close();
       // containerd kills only the command's own process, not its process group.
-      const slow = await node.kubelet.runtime.ExecSync(
+      const slowExec = await node.kubelet.runtime.ExecSync(
         await pod.containerId(),
         node.runtimeName === 'cri' ? ['sleep', '772'] : ['sh', '-c', 'sleep 772; :'],
         1_000,
       );
-      assert.ok(slow.timedOut);
+      assert.ok(slowExec.timedOut);
       assert.match(await pod.exec('ps', '-eo', 'args'), /^(?![\s\S]*sleep 772)[\s\S]*sleep 771/);
     },
   },
@@ -106,7 +106,7 @@ export const processBehaviours: readonly Behaviour[] = [
       await pod.untilLogged('own');
       await pod.untilReady();
       await node.kubelet.runtime.StopContainer(await pod.containerId(), 0);
-      assert.equal((await pod.terminated()).exitCode, 137);
+      assert.equal((await pod.untilTerminated()).exitCode, 137);
       assert.equal(await pod.log(), 'own\n');
     },
   },
@@ -149,7 +149,7 @@ export const processBehaviours: readonly Behaviour[] = [
     name: 'sysctls also apply to privileged containers and can contain slashes; an invalid value fails the sandbox',
     unsupportedBy: { process: 'sysctls are refused' },
     run: async (node) => {
-      const withSysctl = (name: string, sysctl: { name: string; value: string }) =>
+      const createSysctlPod = (name: string, sysctl: { name: string; value: string }) =>
         createPod(node, name, {
           ...neverRestart,
           securityContext: { sysctls: [sysctl] },
@@ -157,12 +157,12 @@ export const processBehaviours: readonly Behaviour[] = [
             scriptContainer('cat /proc/sys/kernel/shm_rmid_forced', { securityContext: { privileged: true } }),
           ],
         });
-      const slashes = withSysctl('sysctl-slash', { name: 'kernel/shm_rmid_forced', value: '1' });
-      const wrong = withSysctl('sysctl-wrong', { name: 'net.ipv4.tcp_syncookies', value: 'on' });
-      assert.equal(await slashes.output(), '1\n');
+      const slashPod = createSysctlPod('sysctl-slash', { name: 'kernel/shm_rmid_forced', value: '1' });
+      const invalidPod = createSysctlPod('sysctl-wrong', { name: 'net.ipv4.tcp_syncookies', value: 'on' });
+      assert.equal(await slashPod.output(), '1\n');
       const isSandboxFailure = (event: string) =>
         /^FailedCreatePodSandBox .*tcp_syncookies: invalid argument/.test(event);
-      await wrong.until('refused', () => wrong.events().some(isSandboxFailure));
+      await invalidPod.until('refused', () => invalidPod.events().some(isSandboxFailure));
     },
   },
   {

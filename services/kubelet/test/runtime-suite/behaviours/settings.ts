@@ -18,14 +18,14 @@ const createReadOnlyPod = (node: TestNode, name: string, recursiveReadOnly: stri
     ],
   });
 
-const withAppArmor = (node: TestNode, name: string) =>
+const createAppArmorPod = (node: TestNode, name: string) =>
   createPod(node, name, {
     securityContext: { appArmorProfile: { type: 'Localhost', localhostProfile: 'kubelab-test-absent' } },
     containers: [scriptContainer('true')],
   });
 
 /** Tests of less common pod spec fields, run against each container runtime. */
-export const settings: readonly Behaviour[] = [
+export const podSettingBehaviours: readonly Behaviour[] = [
   {
     name: 'a container’s own restartPolicy and restartPolicyRules override the pod’s policy',
     run: async (node) => {
@@ -116,7 +116,7 @@ export const settings: readonly Behaviour[] = [
   {
     name: 'a container does not start without its localhost AppArmor profile',
     run: async (node) => {
-      const pod = withAppArmor(node, 'apparmor');
+      const pod = createAppArmorPod(node, 'apparmor');
       const isStartOutcome = (text: string) => /^(Failed|Started) /.test(text);
       assert.match(
         await pod.until('refused', () => pod.events().find(isStartOutcome)),

@@ -25,8 +25,8 @@ export async function scrapeCadvisor({ kubelet: { runtime }, directory }: TestNo
     );
 }
 
-function assertWithin(value: number, min: number, to: number): void {
-  assert.ok(value >= min && value <= to, `${value} is not between ${min} and ${to}`);
+function assertWithin(value: number, min: number, max: number): void {
+  assert.ok(value >= min && value <= max, `${value} is not between ${min} and ${max}`);
 }
 
 const nodeScriptSpec = (source: string) => ({
@@ -34,7 +34,7 @@ const nodeScriptSpec = (source: string) => ({
 });
 
 /** Tests of the CPU, memory and network usage that /metrics/cadvisor reports with each container runtime. */
-export const usage: readonly Behaviour[] = [
+export const usageBehaviours: readonly Behaviour[] = [
   {
     name: '/metrics/cadvisor has the CPU time and the memory of a container',
     run: async (node) => {

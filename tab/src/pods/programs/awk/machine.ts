@@ -48,7 +48,7 @@ export class AwkInterpreter {
         this.#evaluate(statement.expression);
         return undefined;
       case 'print':
-        this.#write(memory.trackSize(this.#evaluateAndJoin(statement.args, 'OFS') + memory.setting('ORS')));
+        this.#write(memory.trackSize(this.#evaluateAndJoin(statement.args, 'OFS') + memory.variableText('ORS')));
         return undefined;
       case 'printf':
         this.#write(memory.trackSize(this.#evaluateText({ kind: 'call', name: 'sprintf', args: statement.args })));
@@ -171,7 +171,7 @@ export class AwkInterpreter {
       throw new ProgramError('the second argument of split() must be an array', 2);
     const items = splitText(
       this.memory.trackSize(text),
-      separator === undefined ? this.memory.setting('FS') : this.#regexText(separator),
+      separator === undefined ? this.memory.variableText('FS') : this.#regexText(separator),
       { isRegex: separator?.kind === 'regex' },
     );
     const array = this.memory.array(target.name);
@@ -193,7 +193,7 @@ export class AwkInterpreter {
 
   #evaluateAndJoin(expressions: readonly Expression[], separatorName: 'OFS' | 'SUBSEP'): string {
     const texts = expressions.map((expression) => this.#evaluateText(expression));
-    const separator = this.memory.setting(separatorName);
+    const separator = this.memory.variableText(separatorName);
     return texts.reduce((joinedText, text) => checkLength(joinedText + separator + text));
   }
 

@@ -64,13 +64,13 @@ export class AwkMemory {
   }
 
   /** Returns a variable such as FS as text. */
-  setting(name: string): string {
+  variableText(name: string): string {
     return toText(this.#variables.get(name));
   }
 
   setRecord(record: Value): void {
     this.#record = record;
-    this.#fields = splitText(toText(record), this.setting('FS')).map(parseInputValue);
+    this.#fields = splitText(toText(record), this.variableText('FS')).map(parseInputValue);
   }
 
   /** Starts the next record of the input. The input does not count towards the limit on stored text. */
@@ -92,7 +92,7 @@ export class AwkMemory {
     this.#fields = Array.from({ length }, (_, index) =>
       index < this.#fields.length ? this.#fields[index] : '',
     );
-    const separator = this.setting('OFS');
+    const separator = this.variableText('OFS');
     const [first = '', ...otherFields] = this.#fields.map(toText);
     this.#record = parseInputValue(
       this.trackSize(otherFields.reduce((joinedText, text) => checkLength(joinedText + separator + text), first)),

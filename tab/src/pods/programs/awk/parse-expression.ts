@@ -64,7 +64,7 @@ export class ExpressionParser {
 
   #parseLogical(operators: RegExp, parseOperand: () => Expression): Expression {
     return this.#parseLeftAssociative(operators, () => {
-      if (this.#source.sees(/(?<=&&|\|\|)/y)) this.#source.skipNewlines();
+      if (this.#source.lookingAt(/(?<=&&|\|\|)/y)) this.#source.skipNewlines();
       return parseOperand();
     });
   }
@@ -85,16 +85,16 @@ export class ExpressionParser {
 
   #parseComparison(): Expression {
     const left = this.#parseConcatenation();
-    const operator = this.#source.token(this.#isInPrintArguments ? /[<>=!]=|</y : /[<>=!]=|[<>]/y);
+    const operator = this.#source.takeToken(this.#isInPrintArguments ? /[<>=!]=|</y : /[<>=!]=|[<>]/y);
     return operator === undefined ? left : { kind: 'binary', operator, left, right: this.#parseConcatenation() };
   }
 
   #parseConcatenation(): Expression {
-    const parseProduct = () => this.#parseLeftAssociative(/[*/%](?![=*])/y, () => this.#unary());
-    const sum = () => this.#parseLeftAssociative(/\+(?![=+])|-(?![=-])/y, parseProduct);
-    let left = sum();
+    const parseProduct = () => this.#parseLeftAssociative(/[*/%](?![=*])/y, () => this.#parseUnary());
+    const parseSum = () => this.#parseLeftAssociative(/\+(?![=+])|-(?![=-])/y, parseProduct);
+    let left = parseSum();
     while (this.#source.acceptToken(/(?!(in|else)\b)(?=[\w"$(.]|\+\+|--|![^=~])/y)) {
-      const right = sum();
+      const right = parseSum();
       if (right.kind === 'assignment') throw bareAssignmentError('in a concatenation');
       left = { kind: 'binary', operator: '', left, right };
     }
@@ -104,44 +104,44 @@ export class ExpressionParser {
   #parseLeftAssociative(operators: RegExp, parseOperand: () => Expression): Expression {
     let left = parseOperand();
     for (;;) {
-      const operator = this.#source.token(operators);
+      const operator = this.#source.takeToken(operators);
       if (operator === undefined) return left;
       left = { kind: 'binary', operator, left, right: parseOperand() };
     }
   }
 
-  #unary(): Expression {
+  #parseUnary(): Expression {
     const source = this.#source;
-    const operator = source.token(/!|\+(?!\+)|-(?!-)/y);
+    const operator = source.takeToken(/!|\+(?!\+)|-(?!-)/y);
     if (operator !== undefined) {
-      const operand = source.parseNested(() => this.#unary());
+      const operand = source.parseNested(() => this.#parseUnary());
       if (operand.kind === 'assignment') throw bareAssignmentError(`after a unary ${operator}`);
       return { kind: 'unary', operator, operand };
     }
-    const left = this.#update();
+    const left = this.#parseAssignment();
     if (source.acceptToken(/\*\*/y)) throw new UnsupportedError('the operator **; use ^');
     if (!source.acceptToken(/\^/y)) return left;
-    return { kind: 'binary', operator: '^', left, right: source.parseNested(() => this.#unary()) };
+    return { kind: 'binary', operator: '^', left, right: source.parseNested(() => this.#parseUnary()) };
   }
 
   /** An assignment binds to the target directly before it, so `a && b = 1` assigns to `b`. */
-  #update(): Expression {
+  #parseAssignment(): Expression {
     const source = this.#source;
-    const prefix = source.token(/\+\+|--/y);
+    const prefix = source.takeToken(/\+\+|--/y);
     // mawk increments the variable in `$i++`, but POSIX increments the field.
     if (source.acceptToken(/(?=\$[ \t]*[A-Za-z_]\w*[ \t]*(\+\+|--))/y)) {
       throw new UnsupportedError('++ and -- directly after $NAME; use parentheses');
     }
     const target = this.#parsePrimary();
     if (!isTarget(target)) {
-      if (prefix !== undefined) throw source.unexpected();
+      if (prefix !== undefined) throw source.syntaxError();
       return target;
     }
-    const increment = prefix ?? source.token(/\+\+|--/y);
+    const increment = prefix ?? source.takeToken(/\+\+|--/y);
     if (increment !== undefined) {
       return { kind: 'increment', target, step: increment === '++' ? 1 : -1, isPrefix: prefix !== undefined };
     }
-    const operator = source.token(/[-+*/%^]?=(?!=)/y)?.slice(0, -1);
+    const operator = source.takeToken(/[-+*/%^]?=(?!=)/y)?.slice(0, -1);
     return operator === undefined
       ? target
       : { kind: 'assignment', operator, target, value: this.parseExpression() };
@@ -151,12 +151,12 @@ export class ExpressionParser {
     const source = this.#source;
     if (source.acceptToken(/\$/y)) return source.parseNested(() => this.#parseField());
     if (source.acceptToken(/\(/y)) return { kind: 'group', items: this.parseListUntil(/\)/y) };
-    if (source.sees(/0[xX\d]/y)) throw new UnsupportedError('octal and hexadecimal constants');
-    const number = source.token(/(\d+\.?\d*|\.\d+)(e[-+]?\d{1,2})?(?![\w.])/iy);
+    if (source.lookingAt(/0[xX\d]/y)) throw new UnsupportedError('octal and hexadecimal constants');
+    const number = source.takeToken(/(\d+\.?\d*|\.\d+)(e[-+]?\d{1,2})?(?![\w.])/iy);
     if (number !== undefined) return { kind: 'constant', value: Number(number) };
-    const string = source.token(/"(\\.|[^"\\\n])*"/y);
+    const string = source.takeToken(/"(\\.|[^"\\\n])*"/y);
     if (string !== undefined) return { kind: 'constant', value: unescapeString(string.slice(1, -1)) };
-    const text = source.token(regexLiteral)?.slice(1, -1);
+    const text = source.takeToken(regexLiteral)?.slice(1, -1);
     if (text !== undefined) {
       // Reports an unsupported expression before the program runs.
       compileRegex(text);
@@ -165,13 +165,13 @@ export class ExpressionParser {
     const word = source.peek(/\w+/y) ?? '';
     if (isFunctionName(word)) return this.#parseCall(word);
     const name = source.readName();
-    if (source.sees(/\(/y)) throw new UnsupportedError(`the function ${name}`);
+    if (source.lookingAt(/\(/y)) throw new UnsupportedError(`the function ${name}`);
     if (!source.acceptToken(/\[/y)) return { kind: 'variable', name };
     return { kind: 'element', array: name, subscripts: this.parseListUntil(/\]/y) };
   }
 
   #parseField(): Target {
-    return { kind: 'field', index: this.#source.acceptToken(/(?=\+\+|--)/y) ? this.#update() : this.#parsePrimary() };
+    return { kind: 'field', index: this.#source.acceptToken(/(?=\+\+|--)/y) ? this.#parseAssignment() : this.#parsePrimary() };
   }
 
   #parseCall(name: FunctionName): Expression {

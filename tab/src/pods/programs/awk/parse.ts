@@ -35,11 +35,11 @@ class Parser {
     const rules: Rule[] = [];
     const end: Statement[] = [];
     for (source.skipNewlines(); !source.isAtEnd; source.skipNewlines()) {
-      const phase = source.token(/(BEGIN|END)\b/y);
+      const phase = source.takeToken(/(BEGIN|END)\b/y);
       this.#isInRule = phase === undefined;
       if (phase === undefined) rules.push(this.#parseRule());
       else (phase === 'BEGIN' ? begin : end).push(this.#parseBlock());
-      source.token(/;/y);
+      source.takeToken(/;/y);
     }
     return { begin, rules, end };
   }
@@ -57,12 +57,12 @@ class Parser {
     const source = this.#source;
     const statements: Statement[] = [];
     source.expect(/\{/y);
-    for (source.skipNewlines(); !source.acceptToken(/\}/y); source.skipNewlines()) statements.push(this.#statement());
+    for (source.skipNewlines(); !source.acceptToken(/\}/y); source.skipNewlines()) statements.push(this.#parseStatement());
     return { kind: 'block', statements };
   }
 
   /** Consumes the semicolon after a simple statement too. */
-  #statement(): Statement {
+  #parseStatement(): Statement {
     const source = this.#source;
     return source.parseNested(() => {
       source.skipNewlines();
@@ -73,22 +73,22 @@ class Parser {
       if (source.acceptToken(/while\b/y)) {
         return { kind: 'while', condition: this.#parseCondition(), body: this.#parseLoopBody(), step: emptyStatement };
       }
-      const statement = this.#simpleStatement();
+      const statement = this.#parseSimpleStatement();
       source.expect(/;|(?=[}\n])/y);
       return statement;
     });
   }
 
-  #simpleStatement(): Statement {
+  #parseSimpleStatement(): Statement {
     const source = this.#source;
-    const keyword = source.token(/(printf?|next|exit|break|continue|delete)\b/y);
+    const keyword = source.takeToken(/(printf?|next|exit|break|continue|delete)\b/y);
     switch (keyword) {
       case 'print':
       case 'printf': {
         const args = source.acceptToken(/(?=$|[;}\n>|])/y) ? [] : this.#expressionParser.parsePrintArguments();
         if (source.acceptToken(/>/y)) throw new UnsupportedError('output redirection');
         if (args.length > 0) return { kind: keyword, args };
-        if (keyword === 'printf') throw source.unexpected();
+        if (keyword === 'printf') throw source.syntaxError();
         return printRecord;
       }
       case 'exit':
@@ -126,13 +126,13 @@ class Parser {
   #parseIf(): Statement {
     const source = this.#source;
     const condition = this.#parseCondition();
-    const body = this.#statement();
+    const body = this.#parseStatement();
     source.skipNewlines();
     return {
       kind: 'if',
       condition,
       body,
-      otherwise: source.acceptToken(/else\b/y) ? this.#statement() : emptyStatement,
+      otherwise: source.acceptToken(/else\b/y) ? this.#parseStatement() : emptyStatement,
     };
   }
 
@@ -160,7 +160,7 @@ class Parser {
 
   #parseLoopBody(): Statement {
     this.#loopDepth += 1;
-    const body = this.#statement();
+    const body = this.#parseStatement();
     this.#loopDepth -= 1;
     return body;
   }

@@ -22,19 +22,19 @@ export class Source extends Scanner {
   #depth = 0;
 
   /** Skips blanks and a comment, then consumes and returns the next token if it matches. */
-  token(pattern: RegExp): string | undefined {
+  takeToken(pattern: RegExp): string | undefined {
     this.accept(/([ \t\r]|\\\n)*(#.*)?/y);
     return this.take(pattern);
   }
 
   /** Consumes the next token if it matches, and returns whether it did. */
   acceptToken(pattern: RegExp): boolean {
-    return this.token(pattern) !== undefined;
+    return this.takeToken(pattern) !== undefined;
   }
 
   expect(pattern: RegExp): string {
-    const token = this.token(pattern);
-    if (token === undefined) throw this.unexpected();
+    const token = this.takeToken(pattern);
+    if (token === undefined) throw this.syntaxError();
     return token;
   }
 
@@ -48,7 +48,7 @@ export class Source extends Scanner {
     requireSupportedName(name);
     if (!keywords.test(name) && !isFunctionName(name)) return name;
     this.position -= name.length;
-    throw this.unexpected();
+    throw this.syntaxError();
   }
 
   parseNested<T>(parse: () => T): T {
@@ -59,8 +59,8 @@ export class Source extends Scanner {
     return parsed;
   }
 
-  unexpected(): ProgramError {
-    if (this.sees(/\|(?!\|)/y)) return new UnsupportedError('pipes');
+  syntaxError(): ProgramError {
+    if (this.lookingAt(/\|(?!\|)/y)) return new UnsupportedError('pipes');
     const rest = this.peek(/.{1,20}/y);
     return new ProgramError(
       `invalid or unsupported syntax at ${rest ? `'${rest}'` : 'the end of the line'}`,

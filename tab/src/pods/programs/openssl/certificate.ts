@@ -40,27 +40,27 @@ interface CertificateFields {
 }
 
 export function encodeKeyPem({ fields }: RsaKey): string {
-  const privateKey = encodeDer('octets', sequence(...fields.map(derInteger)));
-  return encodePem('PRIVATE KEY', sequence(derInteger(0n), encodeAlgorithm(oids.rsa), privateKey));
+  const privateKey = encodeDer('octets', derSequence(...fields.map(derInteger)));
+  return encodePem('PRIVATE KEY', derSequence(derInteger(0n), encodeAlgorithm(oids.rsa), privateKey));
 }
 
 export function createCertificatePem(key: RsaKey, { subject, hosts, validity }: CertificateFields): string {
-  const name = sequence(...subject.split('/').filter(Boolean).map(encodeAttribute));
+  const name = derSequence(...subject.split('/').filter(Boolean).map(encodeAttribute));
   const hostNames = hosts.map((host) => encodeDer('dnsName', hexOf(host))).join('');
   const altNamesExtension = hostNames && encodeExtension(oids.alternativeNames, hostNames);
-  const content = sequence(
+  const content = derSequence(
     encodeDer('version', derInteger(2n)),
     derInteger(BigInt.asUintN(64, key.modulus)),
     encodeAlgorithm(oids.rsaWithSha256),
     name,
-    sequence(...validity.map(encodeTime)),
+    derSequence(...validity.map(encodeTime)),
     name,
-    sequence(encodeAlgorithm(oids.rsa), derBitString(sequence(derInteger(key.modulus), derInteger(publicExponent)))),
-    encodeDer('extensions', sequence(encodeExtension(oids.basicConstraints, trueValue), altNamesExtension)),
+    derSequence(encodeAlgorithm(oids.rsa), derBitString(derSequence(derInteger(key.modulus), derInteger(publicExponent)))),
+    encodeDer('extensions', derSequence(encodeExtension(oids.basicConstraints, trueValue), altNamesExtension)),
   );
   const digest = createHash('sha256').update(Buffer.from(content, 'hex')).digest('hex');
-  const signature = sign(key, sequence(encodeAlgorithm(oids.sha256), encodeDer('octets', digest)));
-  return encodePem('CERTIFICATE', sequence(content, encodeAlgorithm(oids.rsaWithSha256), derBitString(signature)));
+  const signature = sign(key, derSequence(encodeAlgorithm(oids.sha256), encodeDer('octets', digest)));
+  return encodePem('CERTIFICATE', derSequence(content, encodeAlgorithm(oids.rsaWithSha256), derBitString(signature)));
 }
 
 function encodeAttribute(text: string): string {
@@ -68,7 +68,7 @@ function encodeAttribute(text: string): string {
   const oid = attributeOids.get(name);
   if (oid === undefined || !value)
     throw new ProgramError(`-subj takes /NAME=VALUE, with the names ${[...attributeOids.keys()].join(' ')}`);
-  return encodeDer('set', sequence(encodeDer('oid', oid), encodeDer(name === 'C' ? 'printable' : 'utf8', hexOf(value))));
+  return encodeDer('set', derSequence(encodeDer('oid', oid), encodeDer(name === 'C' ? 'printable' : 'utf8', hexOf(value))));
 }
 
 function encodeTime(date: Date): string {
@@ -94,8 +94,8 @@ function encodePem(type: string, value: string): string {
 }
 
 const hexOf = (text: string) => Buffer.from(text).toString('hex');
-const sequence = (...values: string[]) => encodeDer('sequence', values.join(''));
+const derSequence = (...values: string[]) => encodeDer('sequence', values.join(''));
 const derInteger = (value: bigint) => encodeDer('integer', hexBytesOf(value).replace(/^[89a-f]/, '00$&'));
 const derBitString = (value: string) => encodeDer('bits', `00${value}`);
-const encodeAlgorithm = (oid: string) => sequence(encodeDer('oid', oid), nullValue);
-const encodeExtension = (oid: string, items: string) => sequence(encodeDer('oid', oid), encodeDer('octets', sequence(items)));
+const encodeAlgorithm = (oid: string) => derSequence(encodeDer('oid', oid), nullValue);
+const encodeExtension = (oid: string, items: string) => derSequence(encodeDer('oid', oid), encodeDer('octets', derSequence(items)));

@@ -69,7 +69,7 @@ export class Editor {
 
   async #runCommands(commands: readonly Command[]): Promise<Outcome> {
     for (const command of commands) {
-      if ((await this.#selects(command)) === command.isNegated) continue;
+      if ((await this.#isLineSelected(command)) === command.isNegated) continue;
       const outcome = await this.#runCommand(command);
       if (outcome !== 'proceed') return outcome;
     }
@@ -149,7 +149,7 @@ export class Editor {
     return this.#lastPattern;
   }
 
-  async #selects(command: Command): Promise<boolean> {
+  async #isLineSelected(command: Command): Promise<boolean> {
     const { startAddress, endAddress } = command;
     if (startAddress === undefined) return true;
     if (endAddress === undefined) return this.#matches(startAddress);

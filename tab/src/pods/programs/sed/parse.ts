@@ -58,15 +58,15 @@ class Parser {
 
   #parseAddress(): Address | undefined {
     const scanner = this.#scanner;
-    if (scanner.sees(/\d* *~/y)) throw new UnsupportedError('addresses with ~');
-    if (scanner.sees(/\\/y)) throw new UnsupportedError('addresses with a custom delimiter, \\%REGEX%');
-    if (scanner.sees(/\+/y)) throw new UnsupportedError('+N as the first address');
+    if (scanner.lookingAt(/\d* *~/y)) throw new UnsupportedError('addresses with ~');
+    if (scanner.lookingAt(/\\/y)) throw new UnsupportedError('addresses with a custom delimiter, \\%REGEX%');
+    if (scanner.lookingAt(/\+/y)) throw new UnsupportedError('+N as the first address');
     if (scanner.accept(/\$/y)) return { kind: 'lastLine' };
     const digits = scanner.take(/\d+/y);
     if (digits !== undefined) return { kind: 'line', number: Number(digits) };
     if (!scanner.accept(/\//y)) return undefined;
     const text = this.#readRegexUntil('/');
-    if (scanner.sees(/[ \tI]*M/y)) throw new UnsupportedError('the address flag M');
+    if (scanner.lookingAt(/[ \tI]*M/y)) throw new UnsupportedError('the address flag M');
     return { kind: 'match', pattern: this.#compile(text, scanner.accept(/([ \t]*I)+/y)) };
   }
 
@@ -88,13 +88,13 @@ class Parser {
       case '{':
         return { kind: 'block', commands: this.parseCommands(depth + 1) };
       case 's':
-        return this.#substitution();
+        return this.#parseSubstitution();
       case 'a':
       case 'i':
       case 'c':
         return { kind: letter, text: this.#parseText(letter) };
       case 'q':
-        if (this.#scanner.sees(/[ \t]*\d/y)) throw new UnsupportedError('q with an exit code');
+        if (this.#scanner.lookingAt(/[ \t]*\d/y)) throw new UnsupportedError('q with an exit code');
         return { kind: letter };
       case 'd':
       case 'p':
@@ -112,16 +112,16 @@ class Parser {
   #parseText(letter: string): string {
     const scanner = this.#scanner;
     scanner.accept(/[ \t]*(\\\n?)?/y);
-    if (scanner.sees(/$|\n|(?<=\\)\\/y))
+    if (scanner.lookingAt(/$|\n|(?<=\\)\\/y))
       throw new UnsupportedError(`${letter} without a text, or with \\\\ before it`);
     const text = scanner.take(/(\\.?|[^\\\n])*/sy) ?? '';
     return text.replace(/\\(.?)/gs, (_sequence, character: string) => decodeEscape(character));
   }
 
-  #substitution(): Substitution {
+  #parseSubstitution(): Substitution {
     const scanner = this.#scanner;
     const delimiter = scanner.next();
-    if (delimiter === undefined) throw unterminated();
+    if (delimiter === undefined) throw unterminatedError();
     if (/[\w\\\n[\]&]|[^ -~]/.test(delimiter) && delimiter !== '_') {
       throw new UnsupportedError(`the delimiter ${JSON.stringify(delimiter)} in s`);
     }
@@ -152,7 +152,7 @@ class Parser {
     let text = '';
     for (;;) {
       const token = scanner.take(bracketExpression) ?? scanner.take(/\\.|[^\n]/suy);
-      if (token === undefined) throw unterminated();
+      if (token === undefined) throw unterminatedError();
       if (token === delimiter) return text;
       const isEscapedDelimiter = token === `\\${delimiter}`;
       // Versions of sed disagree about whether such an escaped delimiter is a literal or a regex operator.
@@ -167,7 +167,7 @@ class Parser {
     const parts: (string | number)[] = [];
     for (;;) {
       const token = this.#scanner.take(/\\.|[^\n]/suy);
-      if (token === undefined) throw unterminated();
+      if (token === undefined) throw unterminatedError();
       if (token === delimiter) return parts;
       if (token === '&') parts.push(0);
       else if (/^\\\d/.test(token)) parts.push(Number(token.slice(1)));
@@ -200,4 +200,4 @@ function decodeEscape(character: string): string {
   return control;
 }
 
-const unterminated = () => new ProgramError('unterminated regular expression or replacement');
+const unterminatedError = () => new ProgramError('unterminated regular expression or replacement');

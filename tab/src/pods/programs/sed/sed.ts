@@ -11,8 +11,8 @@ const missingFileCode = 2;
 
 /** The `sed` command of the simulated shell. It supports a subset of GNU sed. */
 export async function sed(task: Task, args: readonly string[]): Promise<number> {
-  const suffix = args.map((word) => inPlaceWithSuffix.exec(word)?.[2]).findLast(Boolean);
-  if (suffix !== undefined && /[*/]/.test(suffix)) throw new UnsupportedError('* and / in the suffix of -i');
+  const backupSuffix = args.map((word) => inPlaceWithSuffix.exec(word)?.[2]).findLast(Boolean);
+  if (backupSuffix !== undefined && /[*/]/.test(backupSuffix)) throw new UnsupportedError('* and / in the suffix of -i');
   const options = new Options(
     args.map((word) => word.replace(inPlaceWithSuffix, '$1')),
     'n|quiet|silent E|r|regexp-extended i|in-place e|expression=',
@@ -37,7 +37,7 @@ export async function sed(task: Task, args: readonly string[]): Promise<number> 
       const hasQuit = await runScript([name], (piece) => {
         text = checkLength(text + piece);
       });
-      if (suffix !== undefined) files.write(path + suffix, files.read(path) ?? '');
+      if (backupSuffix !== undefined) files.write(path + backupSuffix, files.read(path) ?? '');
       files.write(path, text);
       if (hasQuit) break;
     }

@@ -63,14 +63,14 @@ const unalias: Builtin = (_task, args, { state }) => {
 };
 
 /** Returns what `type` and `command -v` print about a name. */
-function describeCommand(task: Task, state: ShellState, name: string): { typeOutput: string; short: string } | undefined {
+function describeCommand(task: Task, state: ShellState, name: string): { typeOutput: string; commandOutput: string } | undefined {
   const aliasText = state.aliases.get(name);
-  if (aliasText !== undefined) return { typeOutput: `an alias for ${aliasText}`, short: `alias ${name}='${aliasText}'` };
-  if (state.functions.has(name)) return { typeOutput: 'a shell function', short: name };
-  if (builtins.has(name) || builtinPrograms.includes(name)) return { typeOutput: 'a shell builtin', short: name };
+  if (aliasText !== undefined) return { typeOutput: `an alias for ${aliasText}`, commandOutput: `alias ${name}='${aliasText}'` };
+  if (state.functions.has(name)) return { typeOutput: 'a shell function', commandOutput: name };
+  if (builtins.has(name) || builtinPrograms.includes(name)) return { typeOutput: 'a shell builtin', commandOutput: name };
   if (findProgram(task, name) === undefined) return undefined;
   const path = name.includes('/') ? name : `/bin/${name}`;
-  return { typeOutput: path, short: path };
+  return { typeOutput: path, commandOutput: path };
 }
 
 const type: Builtin = (task, args, { state }) => {
@@ -87,7 +87,7 @@ const command: Builtin = (task, args, shell) => {
   const [name, ...commandArgs] = options.positionals;
   if (name === undefined) return 0;
   if (!options.has('v')) return builtins.get(name)?.(task, commandArgs, shell) ?? runProgram(task, options.positionals);
-  const lines = options.positionals.flatMap((word) => describeCommand(task, shell.state, word)?.short ?? []);
+  const lines = options.positionals.flatMap((word) => describeCommand(task, shell.state, word)?.commandOutput ?? []);
   return lines.length > 0 ? printLines(task, lines) : 1;
 };
 

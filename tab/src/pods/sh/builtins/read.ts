@@ -1,7 +1,7 @@
 import type { Task } from '../../system/contract.js';
 import { checkLength, ProgramError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
-import { unlessKilled } from '../../system/task.js';
+import { rejectIfKilled } from '../../system/task.js';
 import { defaultSeparators, joinPieces, type Piece, splitFields } from '../fields.js';
 import { setDefinition } from '../state.js';
 import type { Builtin } from './contract.js';
@@ -13,7 +13,7 @@ export const read: Builtin = async (task, args) => {
   const invalidName = variableNames.find((name) => !/^[A-Za-z_]\w*$/.test(name));
   if (invalidName !== undefined) throw new ProgramError(`read: '${invalidName}' is not a valid variable name`);
   if (options.has('p')) task.stderr(options.text('p') ?? '');
-  const { pieces, isComplete } = await unlessKilled(task.signal, readLine(task, options.has('r')));
+  const { pieces, isComplete } = await rejectIfKilled(task.signal, readLine(task, options.has('r')));
   if (variableNames.length === 0) setDefinition(task.env, 'REPLY', joinPieces(pieces));
   const separators = task.env.get('IFS') ?? defaultSeparators;
   const fields = splitFields(pieces, separators);

@@ -17,10 +17,10 @@ export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[
   const budgets = budgetsOf(row, workload);
   if (pod === undefined || workload.kind === 'DaemonSet') return [];
   const baseFinding = { id: 'budget-blocks-drain', certainty: 'observed', workload } as const;
-  const stayed = `${nameOf(pod)} was not evicted from ${pod.node}.`;
+  const notEvictedText = `${nameOf(pod)} was not evicted from ${pod.node}.`;
   if (budgets.length > 1) {
     const budgetNames = budgets.map(({ name }) => name).join(', ');
-    const evidence = `${stayed} Several PodDisruptionBudgets select it: ${budgetNames}.`;
+    const evidence = `${notEvictedText} Several PodDisruptionBudgets select it: ${budgetNames}.`;
     return [{ ...baseFinding, evidence, advice: 'Select each pod with only one budget.' }];
   }
   return budgets
@@ -29,7 +29,7 @@ export function detectBlockedDrain(row: Row, workload: WorkloadRecord): Finding[
       const replicaRemedy = workload.replicas === 1 ? addReplica(row, workload) : undefined;
       return {
         ...baseFinding,
-        evidence: `${stayed} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}, and replicas is ${workload.replicas}.`,
+        evidence: `${notEvictedText} PodDisruptionBudget ${budget.name} has ${budgetText(budget)}, and replicas is ${workload.replicas}.`,
         advice: `Set maxUnavailable: 1 in the budget. ${replicaRemedy?.advice ?? ''}`.trim(),
         changes: [specChange(budget, { minAvailable: null, maxUnavailable: 1 }), ...(replicaRemedy?.changes ?? [])],
       };
@@ -73,7 +73,7 @@ export function detectBlockedRollout(row: Row, workload: WorkloadRecord): Findin
       id: 'no-room-to-surge',
       certainty: 'observed',
       workload,
-      evidence: `With maxUnavailable: ${maxUnavailable}, no old pod stops before a new one is ready. The new pod could not start: "${withoutPreemption(blockingMessage)}"`,
+      evidence: `With maxUnavailable: ${maxUnavailable}, no old pod stops before a new one is ready. The new pod could not start: "${stripPreemptionText(blockingMessage)}"`,
       advice: `Set maxSurge: 0 and maxUnavailable: 1, or ${alternative}.`,
       changes: [specChange(workload, { strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } })],
     },
@@ -93,7 +93,7 @@ export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Fi
     periodsWhere(row, [pod], (timeMs) => stateAt(pod.changes, timeMs)?.unschedulable !== undefined)
       .filter(({ fromMs, toMs }) => toMs - fromMs >= pendingMsMin)
       .map(({ fromMs }): Finding => {
-        const message = withoutPreemption(stateAt(pod.changes, fromMs)?.unschedulable ?? '');
+        const message = stripPreemptionText(stateAt(pod.changes, fromMs)?.unschedulable ?? '');
         const isVolumeProblem = /volume/i.test(message);
         const isPinned =
           !isVolumeProblem &&
@@ -112,6 +112,6 @@ export function detectBlockedReplacement(row: Row, workload: WorkloadRecord): Fi
   );
 }
 
-function withoutPreemption(message: string): string {
+function stripPreemptionText(message: string): string {
   return message.replace(/ (no new claims|preemption:).*/s, '');
 }

@@ -7,7 +7,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
 import { addReadinessProbe, containerChange, replaceHandler } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { describeProbe, serverOf } from '../settings.js';
+import { describeProbe, findServingContainer } from '../settings.js';
 import {
   stateAt,
   canServe,
@@ -24,7 +24,7 @@ const probeKillPattern = /^Killing: Container (\S+) failed (liveness|startup) pr
 /** Exit codes after SIGKILL and after a node's restart, which the faults themselves cause. */
 const faultExitCodes = [137, 255];
 /** Exit codes after a handled SIGTERM, SIGKILL, and an unhandled SIGTERM. */
-const signalCodes = [0, 137, 143];
+const signalExitCodes = [0, 137, 143];
 const stuckMsMin = 15_000;
 
 /**
@@ -37,7 +37,7 @@ function symptomsSince(row: Row, fromMs: number): Attempt[] | undefined {
 }
 
 /** Returns the container's latest start before `timeMs`. */
-function startOf({ changes }: PodRecord, name: string, timeMs: number): number {
+function containerStartTime({ changes }: PodRecord, name: string, timeMs: number): number {
   const restarts = stateAt(changes, timeMs)?.containers.find((item) => item.name === name)?.restarts;
   const startChange = changes.find(({ containers }) =>
     containers.some((item) => item.name === name && item.restarts === restarts && item.state === 'Running'),
@@ -114,7 +114,7 @@ function findProbeKill(row: Row, { spec }: WorkloadRecord, pod: PodRecord): Prob
           name === container.name &&
           restarts > (initialStatus?.restarts ?? 0) &&
           lastExit?.reason !== 'OOMKilled' &&
-          signalCodes.includes(lastExit?.code ?? 1),
+          signalExitCodes.includes(lastExit?.code ?? 1),
       ),
     );
     if (restart !== undefined) return { pod, container, event: restart, isInferred: true };
@@ -128,14 +128,14 @@ export function detectProbeKill(row: Row, workload: WorkloadRecord): Finding[] {
     if (kill === undefined) return [];
     const { container, event } = kill;
     // The Event may arrive after the restart that it announces.
-    const startedMs = startOf(pod, container.name, event.timeMs - 1_000);
+    const startedAtMs = containerStartTime(pod, container.name, event.timeMs - 1_000);
     const wasReady = pod.changes.some(
-      ({ timeMs, isReady }) => isReady && timeMs >= startedMs && timeMs < event.timeMs,
+      ({ timeMs, isReady }) => isReady && timeMs >= startedAtMs && timeMs < event.timeMs,
     );
     const fault = faultAt(row, event.timeMs);
     if (fault?.kind === 'api') return reportApiOutageKill(row, workload, kill);
-    if (startedMs > (fault?.fromMs ?? 0) && !(wasReady && container.readinessProbe))
-      return [reportStartupKill(row, workload, kill, startedMs)];
+    if (startedAtMs > (fault?.fromMs ?? 0) && !(wasReady && container.readinessProbe))
+      return [reportStartupKill(row, workload, kill, startedAtMs)];
     const isBystander = fault?.pods !== undefined && !isTargeted(fault, pod);
     return isBystander ? reportBystanderKill(row, workload, kill) : [];
   });
@@ -145,7 +145,7 @@ function reportStartupKill(
   row: Row,
   workload: WorkloadRecord,
   { pod, container, event }: ProbeKill,
-  startedMs: number,
+  startedAtMs: number,
 ): Finding {
   const { startupProbe, livenessProbe } = container;
   const { httpGet, tcpSocket, grpc, exec } = startupProbe ? {} : (livenessProbe ?? {});
@@ -155,8 +155,8 @@ function reportStartupKill(
     // Not certain, because the container might not have started even with more time.
     certainty: 'likely',
     workload,
-    explainedSymptoms: symptomsSince(row, startedMs),
-    evidence: `${nameOf(pod)} was restarted ${humanDuration(event.timeMs - startedMs)} after its start. It has a ${startupProbe ? 'startup probe' : 'liveness probe, but no startup probe'}.`,
+    explainedSymptoms: symptomsSince(row, startedAtMs),
+    evidence: `${nameOf(pod)} was restarted ${humanDuration(event.timeMs - startedAtMs)} after its start. It has a ${startupProbe ? 'startup probe' : 'liveness probe, but no startup probe'}.`,
     advice: 'Use a startup probe that allows for the slowest start.',
     changes: [containerChange(workload, container, { startupProbe: probe })],
   };
@@ -183,7 +183,7 @@ function reportBystanderKill(
   const { livenessProbe } = container;
   // A TCP handshake cannot depend on another service.
   if (fault === undefined || livenessProbe?.tcpSocket) return [];
-  const port = livenessProbe?.httpGet?.port ?? serverOf(row, workload).port;
+  const port = livenessProbe?.httpGet?.port ?? findServingContainer(row, workload).port;
   const hasErrorStatus = eventsOf(row, pod, /Liveness probe failed.*statuscode/).length > 0;
   const bystanders = podsOf(row, workload).filter(
     (item) => !isTargeted(fault, item) && canServe(row, item, fault.fromMs),
@@ -211,13 +211,13 @@ function reportBystanderKill(
   ];
 }
 
-export function stuckContainer(row: Row, workload: WorkloadRecord): Finding[] {
-  const { container, port } = serverOf(row, workload);
+export function detectStuckContainer(row: Row, workload: WorkloadRecord): Finding[] {
+  const { container, port } = findServingContainer(row, workload);
   const pods = podsOf(row, workload);
   const usesPort = pods.some(({ sockets }) => sockets.some(({ listening }) => listening.includes(port ?? 0)));
   return pods.flatMap((pod): Finding[] => {
     const lastChange = pod.changes.at(-1);
-    const period = { fromMs: startOf(pod, container.name, row.result.toMs), toMs: row.result.toMs };
+    const period = { fromMs: containerStartTime(pod, container.name, row.result.toMs), toMs: row.result.toMs };
     const isRunning = lastChange?.containers.some(
       ({ name, state }) => name === container.name && state === 'Running',
     );

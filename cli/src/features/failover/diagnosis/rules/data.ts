@@ -17,7 +17,7 @@ interface Write {
   readonly isLost: boolean;
 }
 
-function writesOf({ log }: Row): Write[] {
+function parseWrites({ log }: Row): Write[] {
   return log.lines.flatMap((line) => {
     const [, time = '', value] = /^(\S+)\s+kubelab\s+ok\s.*?write=(\S+)/.exec(line) ?? [];
     return value === undefined ? [] : { timeMs: Date.parse(time), isLost: !log.readBack?.values.has(value) };
@@ -26,7 +26,7 @@ function writesOf({ log }: Row): Write[] {
 
 export function detectLostWrites(row: Row): Finding[] {
   const { figures, limits, faults } = row.result;
-  const writes = writesOf(row);
+  const writes = parseWrites(row);
   const missingWrites = writes.filter(({ isLost }) => isLost);
   // Also gives up if this count differs from the report's, which happens when values in the saved log were
   // redacted.
@@ -42,10 +42,10 @@ export function detectLostWrites(row: Row): Finding[] {
     .map((write) => ((isTotalLoss ? fault : faultAfter(write))?.fromMs ?? 0) - write.timeMs)
     .sort((a, b) => b - a);
   const [oldestAgeMs = 0, newestAgeMs = 0] = [agesMs[0], agesMs.at(-1)];
-  const stores = row.workloads.filter(
+  const statefulWorkloads = row.workloads.filter(
     (item) => statefulReason(row, item) && podsOf(row, item).some((pod) => !fault.pods || isTargeted(fault, pod)),
   );
-  const workload = stores.length === 1 ? stores[0] : undefined;
+  const workload = statefulWorkloads.length === 1 ? statefulWorkloads[0] : undefined;
   const formatOffset = (ms: number): string => `${humanDuration(Math.abs(ms))} ${ms >= 0 ? 'before' : 'after'}`;
   const timingText = `The lost writes were acknowledged between ${formatOffset(oldestAgeMs)} and ${formatOffset(newestAgeMs)} the start of ${isTotalLoss || faults.length === 1 ? `the fault (${fault.text})` : 'a fault'}.`;
   const baseFinding = {

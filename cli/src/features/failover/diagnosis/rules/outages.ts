@@ -13,7 +13,7 @@ import {
   spreadReplicas,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, overlaps, type Row, successRate, symptomsIn } from '../row.js';
-import { budgetsOf, describeProbe, resolveIntOrPercent, serverOf, statefulReason } from '../settings.js';
+import { budgetsOf, describeProbe, resolveIntOrPercent, findServingContainer, statefulReason } from '../settings.js';
 import {
   stateAt,
   canServe,
@@ -56,14 +56,14 @@ function describeOutages(row: Row, workload: WorkloadRecord): Outage[] {
 }
 
 function symptomsOf(row: Row, { fromMs, toMs }: Period): Attempt[] {
-  const servedMs = row.attempts.find((attempt) => attempt.result === 'ok' && attempt.fromMs > toMs)?.fromMs;
-  const endMs = Math.min(servedMs ?? toMs, toMs + callerRecoveryMsMax);
+  const servedAtMs = row.attempts.find((attempt) => attempt.result === 'ok' && attempt.fromMs > toMs)?.fromMs;
+  const endMs = Math.min(servedAtMs ?? toMs, toMs + callerRecoveryMsMax);
   return symptomsIn(row, { fromMs, toMs: endMs + propagationMs });
 }
 
 /** Finds pods that became unready although no fault hit them, and although they handled requests. */
-export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[] {
-  const probe = serverOf(row, workload).container.readinessProbe;
+export function detectUnreadyBystanders(row: Row, workload: WorkloadRecord): Finding[] {
+  const probe = findServingContainer(row, workload).container.readinessProbe;
   if (probe === undefined || probe.tcpSocket || !isInUse(row, workload)) return [];
   return describeOutages(row, workload).flatMap((outage): Finding[] => {
     const { fault, pods, fromMs } = outage;
@@ -97,7 +97,7 @@ export function unreadyBystanders(row: Row, workload: WorkloadRecord): Finding[]
 }
 
 /** Explains the outages during which nearly all operations failed. */
-export function totalOutage(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectTotalOutage(row: Row, workload: WorkloadRecord): Finding[] {
   return describeOutages(row, workload)
     .filter((outage) => successRateDuring(row, outage) <= 0.2)
     .flatMap((outage) => explainOutage(row, outage, isInUse(row, workload) ? 'observed' : 'likely'));
@@ -176,7 +176,7 @@ function placementReasons({ nodes }: Row, { workload, pods, summary }: Outage): 
 function rolloutReasons(row: Row, { workload, summary }: Outage): OutageReason[] {
   const { type, rollingUpdate: { maxUnavailable = 0 } = {} } = workload.strategy ?? {};
   if (type !== 'Recreate' && resolveIntOrPercent(maxUnavailable, workload) < workload.replicas) return [];
-  const sign = statefulReason(row, workload);
+  const statefulEvidence = statefulReason(row, workload);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
   const setting = type === 'Recreate' ? 'the Recreate strategy' : `maxUnavailable: ${maxUnavailable}`;
   const advice = 'Use the RollingUpdate strategy with maxUnavailable: 0';
@@ -184,8 +184,8 @@ function rolloutReasons(row: Row, { workload, summary }: Outage): OutageReason[]
     {
       id: 'rollout-stops-all',
       evidence: `${summary} With ${setting}, all old pods stopped before a new one was ready.`,
-      advice: sign ? `${advice}, but only if old and new pods can run together: ${sign}.` : `${advice}.`,
-      changes: sign ? [] : [specChange(workload, { strategy })],
+      advice: statefulEvidence ? `${advice}, but only if old and new pods can run together: ${statefulEvidence}.` : `${advice}.`,
+      changes: statefulEvidence ? [] : [specChange(workload, { strategy })],
     },
   ];
 }
@@ -200,7 +200,7 @@ function budgetReason(row: Row, { workload, summary }: Outage): OutageReason {
       advice: 'Set maxUnavailable: 1 in the budget.',
       changes: [specChange(budget, { minAvailable: null, maxUnavailable: 1 })],
     };
-  const unused = row.budgets.find(
+  const unusedBudget = row.budgets.find(
     (item) => !row.workloads.some((other) => budgetsOf(row, other).includes(item)),
   );
   const name = row.budgets.some((item) => item.name === workload.name)
@@ -209,7 +209,7 @@ function budgetReason(row: Row, { workload, summary }: Outage): OutageReason {
   const target = { kind: 'PodDisruptionBudget', namespace: workload.namespace, name };
   return {
     id: 'no-disruption-budget',
-    evidence: `${evictionText} No PodDisruptionBudget selects them${unused ? `; the selector of ${unused.name} matches no workload` : ''}.`,
+    evidence: `${evictionText} No PodDisruptionBudget selects them${unusedBudget ? `; the selector of ${unusedBudget.name} matches no workload` : ''}.`,
     advice: 'Add a PodDisruptionBudget with maxUnavailable: 1 that selects these pods.',
     changes: [{ target, spec: { maxUnavailable: 1, selector: workload.selector }, isNew: true }],
   };

@@ -14,7 +14,7 @@ import {
   setReadinessProbe,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { describeProbe, serverOf } from '../settings.js';
+import { describeProbe, findServingContainer } from '../settings.js';
 import {
   stateAt,
   eventsOf,
@@ -32,7 +32,7 @@ import {
 /** A readiness probe that detects a failure within this time is not reported as too slow. */
 const fastProbeSeconds = 10;
 
-export function unreadyEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
+export function detectUnreadyEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
   const services = servicesOf(row, workload).filter(
     ({ publishesNotReady, isHeadless, isEntry, callers }) =>
       publishesNotReady && (isEntry || (!isHeadless && callers.length > 0)),
@@ -99,7 +99,7 @@ function findProbeDefect(
   pod: PodRecord,
   frozenMs: number,
 ): Omit<Finding, 'certainty'> | undefined {
-  const { container } = serverOf(row, workload);
+  const { container } = findServingContainer(row, workload);
   const probe = container.readinessProbe;
   if (probe === undefined) {
     const evidence = `Container ${container.name} has no readiness probe.`;
@@ -131,7 +131,7 @@ function findProbeDefect(
 
 export function detectPrematureEndpoint(row: Row, workload: WorkloadRecord): Finding[] {
   if (servicesOf(row, workload).length === 0) return [];
-  const { container, port } = serverOf(row, workload);
+  const { container, port } = findServingContainer(row, workload);
   const probe = container.readinessProbe;
   return podsOf(row, workload).flatMap((pod) =>
     firstReadyTimes(row, pod).flatMap((readyAtMs): Finding[] => {

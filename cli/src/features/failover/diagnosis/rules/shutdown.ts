@@ -6,7 +6,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { containerChange, delayShutdown } from '../remedies.js';
 import { type Attempt, type Finding, type Row, symptomsIn } from '../row.js';
-import { graceSeconds, preStopSeconds, serverOf } from '../settings.js';
+import { graceSeconds, preStopSeconds, findServingContainer } from '../settings.js';
 import { canServe, eventsOf, isInUse, nameOf, podsOf, propagationMs, servicesOf } from '../timeline.js';
 
 /** The client may notice an exit this long before the pod's status shows it. */
@@ -23,8 +23,8 @@ interface Shutdown {
   readonly delayMs: number;
 }
 
-function shutdownsOf(row: Row, workload: WorkloadRecord): Shutdown[] {
-  const { container } = serverOf(row, workload);
+function findShutdowns(row: Row, workload: WorkloadRecord): Shutdown[] {
+  const { container } = findServingContainer(row, workload);
   if (servicesOf(row, workload).length === 0 && !isInUse(row, workload)) return [];
   return podsOf(row, workload).flatMap((pod) => {
     const deletedAtMs = pod.changes.find(({ isTerminating }) => isTerminating)?.timeMs ?? pod.removedMs ?? 0;
@@ -49,8 +49,8 @@ function shutdownsOf(row: Row, workload: WorkloadRecord): Shutdown[] {
 }
 
 export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Finding[] {
-  const { container } = serverOf(row, workload);
-  return shutdownsOf(row, workload).map((shutdown): Finding => {
+  const { container } = findServingContainer(row, workload);
+  return findShutdowns(row, workload).map((shutdown): Finding => {
     const { pod, deletedAtMs, exitedAtMs, delayMs, wasKilled, hasHookFailed } = shutdown;
     // Selects errors that began before the endpoint removal had propagated. Later requests reach the pod only
     // over existing connections.
@@ -100,12 +100,12 @@ export function detectAbruptShutdown(row: Row, workload: WorkloadRecord): Findin
  * independently, each after its own preStop hook.
  */
 export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[] {
-  const withoutPreStop = workload.spec.containers.filter(({ lifecycle }) => lifecycle?.preStop === undefined);
-  return shutdownsOf(row, workload)
-    .filter(({ delayMs }) => delayMs > 0 && withoutPreStop.length > 0)
+  const hooklessContainers = workload.spec.containers.filter(({ lifecycle }) => lifecycle?.preStop === undefined);
+  return findShutdowns(row, workload)
+    .filter(({ delayMs }) => delayMs > 0 && hooklessContainers.length > 0)
     .map(({ pod, deletedAtMs, delayMs }) => {
       const lifecycle = { preStop: { sleep: { seconds: Math.ceil(delayMs / 1_000) } } };
-      const containerNames = withoutPreStop.map(({ name }) => name).join(', ');
+      const containerNames = hooklessContainers.map(({ name }) => name).join(', ');
       return {
         id: 'no-shutdown-delay',
         certainty: 'likely',
@@ -113,13 +113,13 @@ export function detectEarlySidecar(row: Row, workload: WorkloadRecord): Finding[
         explainedSymptoms: symptomsIn(row, { fromMs: deletedAtMs, toMs: deletedAtMs + delayMs }),
         evidence: `Requests failed while ${nameOf(pod)} ran its preStop hook. These containers have none, and got SIGTERM at once: ${containerNames}.`,
         advice: 'Delay their shutdown too, or make them init containers with restartPolicy: Always.',
-        changes: withoutPreStop.map((container) => containerChange(workload, container, { lifecycle })),
+        changes: hooklessContainers.map((container) => containerChange(workload, container, { lifecycle })),
       };
     });
 }
 
 export function detectLingeringConnections(row: Row, workload: WorkloadRecord): Finding[] {
-  return shutdownsOf(row, workload)
+  return findShutdowns(row, workload)
     .filter(({ deletedAtMs, exitedAtMs }) => exitedAtMs - deletedAtMs > propagationMs)
     .map(({ pod, deletedAtMs, exitedAtMs, wasKilled }) => ({
       id: 'connections-not-drained',

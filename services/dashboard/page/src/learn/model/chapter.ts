@@ -38,18 +38,18 @@ export function parseDirectives(token: Token): ReadonlyMap<string, readonly stri
  * Derives each section's diagram settings from its directives. `show` applies until a later section overrides
  * it. `add`, `highlight` and `view` apply to one section only.
  */
-function withStages(sections: readonly Omit<Section, 'stage'>[]): Section[] {
+function withIllustrations(sections: readonly Omit<Section, 'stage'>[]): Section[] {
   let shownParts: readonly string[] = ['all'];
   return sections.map((section) => {
     const directives = new Map(section.blocks.flatMap((block) => [...parseDirectives(block)]));
     shownParts = directives.get('show') ?? shownParts;
     const [view] = directives.get('view') ?? [];
-    const stage = {
+    const illustration = {
       highlight: directives.get('highlight') ?? [],
       ...(!shownParts.includes('all') && { show: [...shownParts, ...(directives.get('add') ?? [])] }),
       ...(view !== undefined && { view }),
     };
-    return { ...section, stage };
+    return { ...section, stage: illustration };
   });
 }
 
@@ -61,7 +61,7 @@ export function parseChapter(name: string, markdown: string): Chapter {
     else if (token.type !== 'space') sections.at(-1)?.blocks.push(token);
   }
   const title = (sections[0]?.title ?? name).replace(/^\d+\. /, '');
-  return { name, title, sections: withStages(sections.filter(({ blocks }) => blocks.length > 0)) };
+  return { name, title, sections: withIllustrations(sections.filter(({ blocks }) => blocks.length > 0)) };
 }
 
 export function plainText(tokens: readonly Token[]): string {
@@ -73,7 +73,7 @@ export function plainText(tokens: readonly Token[]): string {
 }
 
 /** Returns the index of the section that has the heading with this anchor, or 0. */
-export function sectionAt({ sections }: Chapter, anchor: string | undefined): number {
+export function findSectionIndex({ sections }: Chapter, anchor: string | undefined): number {
   const hasAnchor = ({ title, blocks }: Section) =>
     anchorOf(title) === anchor ||
     blocks.some((block) => isToken(block, 'heading') && anchorOf(block.text) === anchor);

@@ -37,7 +37,7 @@ export type LabSlide =
       readonly isComplete: boolean;
     } & ReachedLesson);
 
-export function withEvent(run: LabRun, event: ScenarioEvent): LabRun {
+export function applyLabEvent(run: LabRun, event: ScenarioEvent): LabRun {
   if ('done' in event) return { ...run, result: event.failed === 0 ? 'passed' : 'failed' };
   const { step, text } = event;
   if (event.state === 'waiting') return { ...run, lessons: [...run.lessons, { step, lesson: event.lesson }] };
@@ -45,7 +45,7 @@ export function withEvent(run: LabRun, event: ScenarioEvent): LabRun {
 }
 
 /** Returns the slides that the lab has reached. */
-export function slidesOf({ steps, lessons, result }: LabRun): LabSlide[] {
+export function buildSlides({ steps, lessons, result }: LabRun): LabSlide[] {
   const stepsBetween = (firstStep: number, endStep = Number.POSITIVE_INFINITY) =>
     [...steps.keys()].filter((step) => step >= firstStep && step < endStep);
   const slides: LabSlide[] = [{ kind: 'goal', steps: stepsBetween(0, lessons[0]?.step) }];
@@ -70,7 +70,7 @@ export interface StepRow {
 }
 
 /** Splits the steps into those to show and the routine checks that have passed. */
-export function stepRowsOf(run: LabRun, stepNumbers: readonly number[]): { visibleRows: StepRow[]; collapsedRows: StepRow[] } {
+export function buildStepRows(run: LabRun, stepNumbers: readonly number[]): { visibleRows: StepRow[]; collapsedRows: StepRow[] } {
   const visibleRows: StepRow[] = [];
   const collapsedRows: StepRow[] = [];
   for (const [number, { state, text }] of run.steps) {

@@ -35,7 +35,7 @@ export function findDiagramPart(word: string, { show, highlight = [] }: Scene): 
 }
 
 /** Splits a text at the names of diagram parts. `part` is set only on the first mention of each part. */
-export function withPartNames(text: string, scene: Scene): { text: string; part: string | undefined }[] {
+export function splitAtPartNames(text: string, scene: Scene): { text: string; part: string | undefined }[] {
   const pieces = text.split(partNamePattern);
   const parts = pieces.map((piece) => findDiagramPart(piece, scene));
   return pieces.map((piece, index) => ({

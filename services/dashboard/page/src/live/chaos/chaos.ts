@@ -27,11 +27,11 @@ export const chaosError = signal('');
 /** The result of the last command. Screen readers announce it. */
 export const chaosMessage = signal('');
 
-let started = false;
+let isSubscribed = false;
 
 export function subscribeToChaos(): void {
-  if (started) return;
-  started = true;
+  if (isSubscribed) return;
+  isSubscribed = true;
   followFaults();
   followVerdict();
 }
@@ -75,7 +75,7 @@ function followVerdict(): void {
 /** Injects a fault and reports the result. Returns its id, or undefined if it was rejected. */
 export async function injectFault(fault: FaultInput, description: string): Promise<string | undefined> {
   if (clockSpeed.value === 0) chaosMessage.value = 'The fault takes effect when you resume the cluster';
-  return showingErrors(async () => {
+  return withErrorMessage(async () => {
     const { id } = await callComponent<{ id: string }>(chaosComponent, 'chaos.inject', {
       fault,
       origin: 'page',
@@ -88,7 +88,7 @@ export async function injectFault(fault: FaultInput, description: string): Promi
 
 /** Heals one fault, or all. */
 export async function heal(id?: string): Promise<void> {
-  await showingErrors(async () => {
+  await withErrorMessage(async () => {
     const response = await callComponent<{ healed: string[]; notHealed: { id: string; why: string }[] }>(
       chaosComponent,
       'chaos.heal',
@@ -102,8 +102,8 @@ export async function heal(id?: string): Promise<void> {
   });
 }
 
-export async function setVerdict(isEnabled: boolean): Promise<void> {
-  await showingErrors(async () => {
+export async function setVerdictEnabled(isEnabled: boolean): Promise<void> {
+  await withErrorMessage(async () => {
     const report = await callComponent<VerdictReport>(chaosComponent, isEnabled ? 'verdict.start' : 'verdict.stop');
     // Force the state to `off`: the response to verdict.stop still carries the last result, and may arrive
     // after the stream has reported `off`.
@@ -111,7 +111,7 @@ export async function setVerdict(isEnabled: boolean): Promise<void> {
   });
 }
 
-async function showingErrors<T>(work: () => Promise<T>): Promise<T | undefined> {
+async function withErrorMessage<T>(work: () => Promise<T>): Promise<T | undefined> {
   try {
     return await work();
   } catch (error) {

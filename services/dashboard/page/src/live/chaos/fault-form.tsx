@@ -5,7 +5,7 @@ import {
   faultGroupOf,
   faultGroups,
   buildFault,
-  withPresentNames,
+  withExistingInstances,
 } from '../../model/fault-fields.js';
 import { route } from '../../router.js';
 import { Checkbox } from '../../ui/check.js';
@@ -21,7 +21,7 @@ export function FaultForm() {
   const kind = useSignal(
     (faultChoices.find((option) => option.kind === queryValues.kind) ?? faultChoices[0])?.kind ?? 'kill',
   );
-  const typed = useSignal<Readonly<Record<string, string>>>(
+  const inputs = useSignal<Readonly<Record<string, string>>>(
     Object.fromEntries(Object.entries(queryValues).map(([name, text]) => [`${kind.peek()}.${name}`, text])),
   );
   const isSubmitting = useSignal(false);
@@ -29,9 +29,9 @@ export function FaultForm() {
   if (choice === undefined) return null;
   const componentNames = components.value.map(({ name }) => name);
   const inputKey = (name: string) => `${choice.kind}.${name}`;
-  const getFieldValue = ({ name, initialValue }: FaultField) => typed.value[inputKey(name)] ?? withPresentNames(initialValue, componentNames);
+  const getFieldValue = ({ name, initialValue }: FaultField) => inputs.value[inputKey(name)] ?? withExistingInstances(initialValue, componentNames);
   const setFieldValue = (name: string, text: string) => {
-    typed.value = { ...typed.value, [inputKey(name)]: text };
+    inputs.value = { ...inputs.value, [inputKey(name)]: text };
   };
   const [effect = ''] = choice.fields.filter(({ name }) => name === 'effect').map(getFieldValue);
   const visibleFields = choice.fields.filter(({ shownForEffects }) => shownForEffects?.includes(effect) ?? true);

@@ -1,7 +1,7 @@
 import type { Counterexample, VerdictReport } from '@kubelab/chaos';
 import { useSignal } from '@preact/signals';
 import { clockText, pluralize, countText, durationText } from '../../model/format.js';
-import { setVerdict, verdict } from './chaos.js';
+import { setVerdictEnabled, verdict } from './chaos.js';
 
 const stateBadges: Readonly<Record<VerdictReport['state'], readonly [string, string]>> = {
   off: ['Off', 'plain'],
@@ -21,7 +21,7 @@ export function VerdictPanel() {
   const isEnabled = report !== undefined && report.state !== 'off';
   const toggle = async () => {
     isToggling.value = true;
-    await setVerdict(!isEnabled);
+    await setVerdictEnabled(!isEnabled);
     isToggling.value = false;
   };
   return (
@@ -61,7 +61,7 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
   const { store, watch, controllers, services } = report;
   const watchViolations = watch.gaps + watch.duplicates + watch.backwards;
   const unconvergedObjects = controllers.waitingFor.slice(0, 3).join(', ');
-  const { outageMs, lastFailure, skipped } = services;
+  const { outageMs, lastFailure, skipped: skipReason } = services;
   const failureText = outageMs === undefined ? lastFailure : `no response for ${durationText(outageMs)}`;
   const countsText = `${countText(services.requests)} requests, ${countText(services.failed)} failed`;
   const servicesSummary = failureText === undefined ? countsText : `${countsText}: ${failureText}`;
@@ -89,7 +89,7 @@ function CheckResults({ report }: { readonly report: VerdictReport }) {
       <CheckResult
         passed={services.requests === 0 ? null : outageMs === undefined}
         title="Services respond"
-        text={skipped === undefined ? servicesSummary : `not checked: ${skipped}`}
+        text={skipReason === undefined ? servicesSummary : `not checked: ${skipReason}`}
       />
     </ul>
   );
@@ -122,7 +122,7 @@ function CheckResult({
 }
 
 function CounterexampleView({ counterexample }: { readonly counterexample: Counterexample }) {
-  const save = () => {
+  const saveDiagram = () => {
     const url = URL.createObjectURL(new Blob([counterexample.html ?? ''], { type: 'text/html' }));
     const anchor = Object.assign(document.createElement('a'), { href: url, download: 'counterexample.html' });
     anchor.click();
@@ -140,7 +140,7 @@ function CounterexampleView({ counterexample }: { readonly counterexample: Count
         ))}
       </ol>
       {counterexample.html === undefined ? null : (
-        <button type="button" class="button button-small" onClick={save}>
+        <button type="button" class="button button-small" onClick={saveDiagram}>
           Save the diagram
         </button>
       )}

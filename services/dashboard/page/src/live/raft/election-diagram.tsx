@@ -39,7 +39,7 @@ export function ElectionDiagram(props: {
   const snapshots = raftHistory.membersAt(Number.POSITIVE_INFINITY);
   const layout = electionLayout(memberNames.length, size);
   const boxes: BoxesByMember = new Map(layout.boxes.map((box, index) => [memberNames[index] ?? '', box]));
-  const dotLayerRef = useDots(props.showsMessages ? boxes : new Map());
+  const dotLayerRef = useMessageDots(props.showsMessages ? boxes : new Map());
   const lastIndex = Math.max(visibleEntryCount, ...snapshots.map(({ status }) => status?.lastIndex ?? 0));
   const logIndexes = Array.from({ length: visibleEntryCount }, (_, offset) => lastIndex - visibleEntryCount + 1 + offset);
   return (
@@ -102,15 +102,15 @@ function MemberLinks({ boxes, select }: { readonly boxes: BoxesByMember; readonl
 function NextMessage({ boxes, fontPixels }: { readonly boxes: BoxesByMember; readonly fontPixels: number }) {
   const message = nextMessage.value;
   const fromBox = boxes.get(message?.from ?? '');
-  const to = boxes.get(message?.to ?? '');
-  if (message === undefined || fromBox === undefined || to === undefined) return null;
-  const [start, end] = lineBetween(fromBox, to);
+  const toBox = boxes.get(message?.to ?? '');
+  if (message === undefined || fromBox === undefined || toBox === undefined) return null;
+  const [start, end] = lineBetween(fromBox, toBox);
   const degrees = (Math.atan2(end.y - start.y, end.x - start.x) * 180) / Math.PI;
   const isShort = Math.hypot(end.x - start.x, end.y - start.y) < labelWidthEm * fontPixels;
   const labelPosition = { x: (start.x + end.x) / 2, y: (start.y + end.y) / 2 };
   // Place the label above a horizontal line, or to the side of a diagonal line.
-  if (fromBox.y === to.y) labelPosition.y = (isShort ? fromBox.y : labelPosition.y) - 1.2 * fontPixels;
-  else labelPosition.x += Math.sign(fromBox.y < to.y ? to.x - fromBox.x : fromBox.x - to.x) * 5.5 * fontPixels;
+  if (fromBox.y === toBox.y) labelPosition.y = (isShort ? fromBox.y : labelPosition.y) - 1.2 * fontPixels;
+  else labelPosition.x += Math.sign(fromBox.y < toBox.y ? toBox.x - fromBox.x : fromBox.x - toBox.x) * 5.5 * fontPixels;
   return (
     <div class="election-message" aria-hidden="true">
       <svg aria-hidden="true">
@@ -123,7 +123,7 @@ function NextMessage({ boxes, fontPixels }: { readonly boxes: BoxesByMember; rea
 }
 
 /** Returns the element in which a dot moves along a link whenever the members exchange messages. */
-function useDots(boxes: BoxesByMember): RefObject<HTMLDivElement | null> {
+function useMessageDots(boxes: BoxesByMember): RefObject<HTMLDivElement | null> {
   const layerRef = useRef<HTMLDivElement>(null);
   const latestBoxes = useRef(boxes);
   latestBoxes.current = boxes;
@@ -132,11 +132,11 @@ function useDots(boxes: BoxesByMember): RefObject<HTMLDivElement | null> {
     return onFlow((flows) => {
       for (const flow of flows) {
         const fromBox = latestBoxes.current.get(flow.from);
-        const to = latestBoxes.current.get(flow.to);
-        if (fromBox && to && layerRef.current && layerRef.current.childElementCount < dotsMax) {
+        const toBox = latestBoxes.current.get(flow.to);
+        if (fromBox && toBox && layerRef.current && layerRef.current.childElementCount < dotsMax) {
           const dot = layerRef.current.appendChild(document.createElement('span'));
           dot.className = 'election-dot';
-          const keyframes = lineBetween(fromBox, to).map(({ x, y }) => ({ translate: `${x}px ${y}px` }));
+          const keyframes = lineBetween(fromBox, toBox).map(({ x, y }) => ({ translate: `${x}px ${y}px` }));
           dot.animate(keyframes, dotTravelMs).onfinish = () => dot.remove();
         }
       }

@@ -40,7 +40,7 @@ export function ElectionMember(props: {
       <span class="elector-facts">
         <strong>{name}</strong>
         <span class="elector-role">{status === undefined ? card.statusText : roleText(status.role)}</span>
-        {status === undefined ? null : <Vote status={status} momentMs={momentMs} />}
+        {status === undefined ? null : <VoteStatus status={status} momentMs={momentMs} />}
         {timer === undefined ? null : (
           <span class="elector-timer number">timer {formatSeconds(timer.leftMs)} s</span>
         )}
@@ -78,7 +78,7 @@ function TermDial({
   );
 }
 
-function Vote({ status, momentMs }: { readonly status: RaftMemberStatus; readonly momentMs: number }) {
+function VoteStatus({ status, momentMs }: { readonly status: RaftMemberStatus; readonly momentMs: number }) {
   const ballots = raftHistory.ballotsFor(status, momentMs);
   if (ballots.length > 0) return <Votes ballots={ballots} />;
   const votedFor = status.vote === status.name ? 'itself' : shortName(status.vote);
@@ -92,7 +92,7 @@ function LogEntries({
   readonly status: RaftMemberStatus;
   readonly logIndexes: readonly number[];
 }) {
-  const stateOf = (index: number) => {
+  const entryStateOf = (index: number) => {
     if (index > status.lastIndex) return 'missing';
     return index <= status.commitIndex ? 'committed' : 'uncommitted';
   };
@@ -102,8 +102,8 @@ function LogEntries({
       {logIndexes.map((index) => (
         <span
           key={index}
-          class={`elector-entry elector-entry-${stateOf(index)}`}
-          title={`Entry ${index}: ${stateOf(index)}`}
+          class={`elector-entry elector-entry-${entryStateOf(index)}`}
+          title={`Entry ${index}: ${entryStateOf(index)}`}
         >
           {termAt(status, index)}
         </span>

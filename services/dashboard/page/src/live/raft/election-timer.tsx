@@ -47,13 +47,13 @@ export function isTimerLow({ leftMs, timeoutMs }: RaftElectionTimer): boolean {
 export function ElectionTimer(props: ElectionTimerProps) {
   const timer = useElectionTimer(props);
   if (timer === undefined) return null;
-  const share = Math.min(1, timer.leftMs / timer.timeoutMs);
+  const remainingFraction = Math.min(1, timer.leftMs / timer.timeoutMs);
   return (
     <div class={`raft-timer ${isTimerLow(timer) ? 'raft-timer-low' : ''}`}>
       <span class="raft-timer-label">Election timer ({formatSeconds(timer.timeoutMs)} s)</span>
       <span class="number raft-timer-left">{formatSeconds(timer.leftMs)} s remaining</span>
       <span class="raft-timer-track" aria-hidden="true">
-        <span class="raft-timer-bar" style={{ width: `${100 * share}%` }} />
+        <span class="raft-timer-bar" style={{ width: `${100 * remainingFraction}%` }} />
       </span>
     </div>
   );

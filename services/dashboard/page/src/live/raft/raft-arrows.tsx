@@ -20,7 +20,7 @@ export function RaftArrows({
 }) {
   const recentFlows = useRecentMessages();
   const memberNames = snapshots.map(({ name }) => name);
-  const votes = snapshots.flatMap(({ name, status }) =>
+  const voteArrows = snapshots.flatMap(({ name, status }) =>
     status?.vote ? [{ from: name, to: status.vote, text: `vote in term ${status.term}`, look: 'vote' }] : [],
   );
   const messageArrows = memberNames.flatMap((from) =>
@@ -29,7 +29,7 @@ export function RaftArrows({
       return { from, to, text: kinds.sort().join(', '), look: 'message' };
     }),
   );
-  const arrows = [...votes, ...(isLive ? messageArrows : [])].filter(
+  const arrows = [...voteArrows, ...(isLive ? messageArrows : [])].filter(
     ({ from, to, text }) => text !== '' && from !== to && memberNames.includes(to),
   );
   const columnsToPercent = (columns: number) => `${(100 * columns) / memberNames.length}%`;

@@ -31,8 +31,8 @@ interface RaftPanelProps {
 /** Shows the etcd members, their Raft logs and a timeline, for a live cluster or a recording. */
 export function RaftPanel({ history, nowMs, title, atMs, earlierElections, states = [] }: RaftPanelProps) {
   const selectedTime = useSignal<number | undefined>(undefined);
-  const span = history.span();
-  if (span === undefined && states.length === 0)
+  const timeRange = history.timeRange();
+  if (timeRange === undefined && states.length === 0)
     return (
       <>
         {title === undefined ? null : <Header title={title} snapshots={[]} />}
@@ -41,7 +41,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
         </Notice>
       </>
     );
-  const endMs = Math.max(span?.toMs ?? 0, nowMs);
+  const endMs = Math.max(timeRange?.toMs ?? 0, nowMs);
   const momentMs = atMs ?? selectedTime.value ?? endMs;
   const isLive = (atMs ?? selectedTime.value) === undefined;
   const configuredMembers = isLive ? states : [];
@@ -58,7 +58,7 @@ export function RaftPanel({ history, nowMs, title, atMs, earlierElections, state
         />
       )}
       {atMs === undefined ? (
-        <RaftTimeline history={history} fromMs={span?.fromMs ?? endMs} endMs={endMs} selectedTime={selectedTime} />
+        <RaftTimeline history={history} fromMs={timeRange?.fromMs ?? endMs} endMs={endMs} selectedTime={selectedTime} />
       ) : null}
       <div class="raft-members">
         {snapshots.map((snapshot) => (
@@ -236,7 +236,7 @@ function EventList(props: {
   const { history, momentMs, selectTime } = props;
   const eventsNewestFirst = history.events.toReversed();
   const { elections = [], error = '' } = props.earlierElections ?? {};
-  const olderElections = elections.filter(({ atMs }) => atMs < (history.span()?.fromMs ?? 0));
+  const olderElections = elections.filter(({ atMs }) => atMs < (history.timeRange()?.fromMs ?? 0));
   return (
     <section class="card raft-events" aria-label="What happened">
       <div class="card-head">

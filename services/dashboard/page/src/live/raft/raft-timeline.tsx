@@ -1,6 +1,6 @@
 import { clockText } from '../../model/format.js';
 import { type RaftHistory, roleText } from '../../model/raft-history.js';
-import { ticksOf } from '../../model/trace-axis.js';
+import { computeTicks } from '../../model/trace-axis.js';
 import { shortName } from './short-name.js';
 
 const roleLabels = {
@@ -62,7 +62,7 @@ export function RaftTimeline(props: {
         ))}
       </div>
       <div class="time-axis muted number" aria-hidden="true">
-        {ticksOf(durationMs).map(({ atMs, text }) => (
+        {computeTicks(durationMs).map(({ atMs, text }) => (
           <span key={atMs} style={{ right: timeToPercent(fromMs + atMs) }}>
             {atMs === 0 ? 'now' : `${text} ago`}
           </span>

@@ -21,8 +21,8 @@ const noHiddenGroups: ReadonlySet<MessageGroup> = new Set();
  * Drives the playback. `t` is the position in milliseconds from the start of the recording. `onFlow`
  * subscribes to the messages being played.
  */
-function usePlaying(playback: Playback) {
-  const t = useSignal(0);
+function usePlaybackState(playback: Playback) {
+  const positionMs = useSignal(0);
   const isPlaying = useSignal(false);
   const speed = useSignal<number>(1);
   const listeners = useRef(new Set<(flows: readonly Flow[]) => void>());
@@ -32,10 +32,10 @@ function usePlaying(playback: Playback) {
       const elapsedMs = Math.min(nowMs - lastFrameMs, frameMsMax) * speed.value;
       lastFrameMs = nowMs;
       if (isPlaying.value) {
-        const nextPositionMs = Math.min(playback.lengthMs, t.value + elapsedMs);
-        const flows = playback.flowsBetween(t.value, nextPositionMs);
+        const nextPositionMs = Math.min(playback.lengthMs, positionMs.value + elapsedMs);
+        const flows = playback.flowsBetween(positionMs.value, nextPositionMs);
         if (flows.length > 0) for (const listener of listeners.current) listener(flows);
-        t.value = nextPositionMs;
+        positionMs.value = nextPositionMs;
         if (nextPositionMs >= playback.lengthMs) isPlaying.value = false;
       }
       frameId = requestAnimationFrame(tick);
@@ -46,33 +46,33 @@ function usePlaying(playback: Playback) {
     listeners.current.add(listener);
     return () => void listeners.current.delete(listener);
   };
-  return { t, playing: isPlaying, speed, onFlow };
+  return { t: positionMs, playing: isPlaying, speed, onFlow };
 }
 
 /** Plays a recording from any moment at any speed. Space starts and pauses, arrow keys move step by step. */
 export function Player({ playback }: { readonly playback: Playback }) {
-  const { t, playing: isPlaying, speed, onFlow } = usePlaying(playback);
-  const tab = useSignal<(typeof tabs)[number]>('Topology');
-  const selected = useSignal('');
-  const states = playback.statesAt(t.value);
-  const faults = playback.faultsAt(t.value);
+  const { t: positionMs, playing: isPlaying, speed, onFlow } = usePlaybackState(playback);
+  const activeTab = useSignal<(typeof tabs)[number]>('Topology');
+  const currentSelection = useSignal('');
+  const states = playback.statesAt(positionMs.value);
+  const faults = playback.faultsAt(positionMs.value);
   const activeFaults = faults.filter(({ state }) => state === 'active' || state === 'injecting');
   const componentNames = useMemo(() => playback.recording.header.components.map(({ name }) => name), [playback]);
-  const linkRates = useMemo(() => linkRatesAt(playback, t.value), [playback, Math.round(t.value / 100)]);
+  const linkRates = useMemo(() => linkRatesAt(playback, positionMs.value), [playback, Math.round(positionMs.value / 100)]);
   const parsedFaults = useMemo(
     () => activeFaults.flatMap(({ fault, injectedAtMs }) => tryParseFault(fault, playback.leadersAt(injectedAtMs))),
     [activeFaults.map(({ id, state }) => `${id} ${state}`).join()],
   );
   return (
     <>
-      <Controls playback={playback} t={t} isPlaying={isPlaying} speed={speed} />
+      <Controls playback={playback} positionMs={positionMs} isPlaying={isPlaying} speed={speed} />
       <fieldset class="segments recording-tabs" aria-label="What is shown">
         {tabs.map((name) => (
           <button
             type="button"
             key={name}
-            aria-pressed={tab.value === name}
-            onClick={() => (tab.value = name)}
+            aria-pressed={activeTab.value === name}
+            onClick={() => (activeTab.value = name)}
           >
             {name}
           </button>
@@ -87,37 +87,37 @@ export function Player({ playback }: { readonly playback: Playback }) {
           ))}
         </p>
       )}
-      {tab.value === 'Topology' ? (
+      {activeTab.value === 'Topology' ? (
         <TopologyDiagram
           states={states}
           faults={parsedFaults}
           onFlow={onFlow}
           componentNames={componentNames}
-          members={playback.raft.membersAt(playback.wallClockMs(t.value))}
+          members={playback.raft.membersAt(playback.wallClockMs(positionMs.value))}
           placement={undefined}
           links={linkRates}
           hiddenGroups={noHiddenGroups}
-          selected={selected.value}
+          selected={currentSelection.value}
           select={(selection) => {
-            selected.value = selection;
-            tab.value = 'Messages';
+            currentSelection.value = selection;
+            activeTab.value = 'Messages';
           }}
         />
-      ) : tab.value === 'Raft' ? (
+      ) : activeTab.value === 'Raft' ? (
         <RaftPanel
           history={playback.raft}
           nowMs={playback.wallClockMs(playback.lengthMs)}
-          atMs={playback.wallClockMs(t.value)}
+          atMs={playback.wallClockMs(positionMs.value)}
         />
-      ) : tab.value === 'Messages' ? (
+      ) : activeTab.value === 'Messages' ? (
         <RecordedMessages
           playback={playback}
-          t={t.value}
-          selected={selected.value}
-          clearSelection={() => (selected.value = '')}
+          positionMs={positionMs.value}
+          selected={currentSelection.value}
+          clearSelection={() => (currentSelection.value = '')}
         />
       ) : (
-        <Faults playback={playback} t={t.value} />
+        <Faults playback={playback} positionMs={positionMs.value} />
       )}
     </>
   );
@@ -133,9 +133,9 @@ function tryParseFault(fault: unknown, targets: readonly string[]) {
   }
 }
 
-function linkRatesAt(playback: Playback, t: number): LinkRate[] {
+function linkRatesAt(playback: Playback, positionMs: number): LinkRate[] {
   const linkRates = new Map<string, LinkRate>();
-  for (const { from, to, messages, bytes } of playback.flowsBetween(t - rateWindowMs, t)) {
+  for (const { from, to, messages, bytes } of playback.flowsBetween(positionMs - rateWindowMs, positionMs)) {
     const key = linkKey(from, to);
     const [a = '', b = ''] = key.split('|');
     const previousRate = linkRates.get(key);
@@ -156,24 +156,24 @@ interface MutableValue<T> {
 
 function Controls(props: {
   readonly playback: Playback;
-  readonly t: MutableValue<number>;
+  readonly positionMs: MutableValue<number>;
   readonly isPlaying: MutableValue<boolean>;
   readonly speed: MutableValue<number>;
 }) {
-  const { playback, t, isPlaying, speed } = props;
-  const toggle = () => {
-    if (t.value >= playback.lengthMs) t.value = 0;
+  const { playback, positionMs, isPlaying, speed } = props;
+  const togglePlayback = () => {
+    if (positionMs.value >= playback.lengthMs) positionMs.value = 0;
     isPlaying.value = !isPlaying.value;
   };
   const marks = [...playback.faultMarks(), ...playback.notes];
-  const note = playback.notes.findLast((candidate) => candidate.t <= t.value);
+  const note = playback.notes.findLast((candidate) => candidate.t <= positionMs.value);
   return (
     <section class="card player" aria-label="Time">
       <div class="player-row">
         <button
           type="button"
           class="button button-primary player-play"
-          onClick={toggle}
+          onClick={togglePlayback}
           aria-label={isPlaying.value ? 'Pause' : 'Play'}
         >
           {isPlaying.value ? '❚❚' : '▶'}
@@ -183,16 +183,16 @@ function Controls(props: {
             type="range"
             class="time-slider"
             aria-label="Moment"
-            aria-valuetext={durationText(t.value)}
+            aria-valuetext={durationText(positionMs.value)}
             min={0}
             max={playback.lengthMs}
             step={1}
-            value={t.value}
-            onInput={(event) => (t.value = Number(event.currentTarget.value))}
+            value={positionMs.value}
+            onInput={(event) => (positionMs.value = Number(event.currentTarget.value))}
             onKeyDown={(event) => {
               if (event.key !== ' ') return;
               event.preventDefault();
-              toggle();
+              togglePlayback();
             }}
           />
           <div class="player-marks" aria-hidden="true">
@@ -206,7 +206,7 @@ function Controls(props: {
           </div>
         </div>
         <span class="number player-clock">
-          {durationText(t.value)} <span class="muted">of {durationText(playback.lengthMs)}</span>
+          {durationText(positionMs.value)} <span class="muted">of {durationText(playback.lengthMs)}</span>
         </span>
         <fieldset class="segments" aria-label="Speed">
           {speeds.map((speedFactor) => (
@@ -222,15 +222,15 @@ function Controls(props: {
         </fieldset>
       </div>
       <p class="muted player-note" aria-live="polite">
-        <span class="number">{clockText(playback.wallClockMs(t.value))}</span>
+        <span class="number">{clockText(playback.wallClockMs(positionMs.value))}</span>
         {note === undefined ? '' : ` · ${note.text}`}
       </p>
     </section>
   );
 }
 
-function Faults({ playback, t }: { readonly playback: Playback; readonly t: number }) {
-  const faults = playback.faultsAt(t);
+function Faults({ playback, positionMs }: { readonly playback: Playback; readonly positionMs: number }) {
+  const faults = playback.faultsAt(positionMs);
   return (
     <section class="card" aria-label="Faults">
       {faults.length === 0 ? <p class="card-body muted">No faults so far.</p> : null}

@@ -9,16 +9,16 @@ const lookBackMs = 10_000;
 /** Lists a recording's messages from the 10 seconds before the playback position, latest first. */
 export function RecordedMessages(props: {
   readonly playback: Playback;
-  readonly t: number;
+  readonly positionMs: number;
   /** A component name, a link such as `apiserver-0|etcd-raft-1`, or '' for all messages. */
   readonly selected: string;
   readonly clearSelection: () => void;
 }) {
-  const { playback, t, selected, clearSelection } = props;
+  const { playback, positionMs, selected, clearSelection } = props;
   const filter = useSignal('');
   const [firstComponent, secondComponent] = selected.split('|');
   const filterText = filter.value.toLowerCase();
-  const matchingMessages = playback.messagesBetween(t - lookBackMs, t).filter(({ from, to, kind, key }) => {
+  const matchingMessages = playback.messagesBetween(positionMs - lookBackMs, positionMs).filter(({ from, to, kind, key }) => {
     const [sender, receiver] = [playback.diagramNameOf(from), playback.diagramNameOf(to)];
     const isSelected =
       selected === '' ||

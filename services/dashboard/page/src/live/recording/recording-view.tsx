@@ -13,7 +13,7 @@ const loadedRecording = signal<{ readonly name: string; readonly playback: Playb
 
 const bytesMax = 100 * 2 ** 20;
 
-async function textOf(file: File): Promise<string> {
+async function readRecordingText(file: File): Promise<string> {
   if (!file.name.endsWith('.gz')) {
     if (file.size > bytesMax)
       throw new Error(`${file.name} is too large: a recording has at most ${bytesMax} bytes`);
@@ -21,13 +21,13 @@ async function textOf(file: File): Promise<string> {
   }
   const reader = file.stream().pipeThrough(new DecompressionStream('gzip')).getReader();
   const chunks: Uint8Array<ArrayBuffer>[] = [];
-  let size = 0;
+  let totalBytes = 0;
   for (;;) {
     const { value, done } = await reader.read();
     if (done) break;
-    size += value.byteLength;
+    totalBytes += value.byteLength;
     // A small compressed file may contain a lot of data, so limit the uncompressed size.
-    if (size > bytesMax)
+    if (totalBytes > bytesMax)
       throw new Error(`${file.name} is too large: a recording has at most ${bytesMax} bytes of text`);
     chunks.push(value);
   }
@@ -45,7 +45,7 @@ export default function RecordingView() {
     if (file === undefined) return;
     isLoading.value = true;
     try {
-      loadedRecording.value = { name: file.name, playback: new Playback(parseRecording(await textOf(file))) };
+      loadedRecording.value = { name: file.name, playback: new Playback(parseRecording(await readRecordingText(file))) };
       errorMessage.value = '';
     } catch (failure) {
       errorMessage.value = messageOf(failure);

@@ -26,7 +26,7 @@ export function Bands(props: {
   readonly select: (selection: string) => void;
 }) {
   const { chart, selected, select } = props;
-  const { visitors } = chart.layout;
+  const { visitors: externalClientsBox } = chart.layout;
   const rates = connectionRates();
   const sinceMs = clusterNowMs() - failureHighlightMs;
   const recentFailures = connectionFailures.value.filter(
@@ -58,7 +58,7 @@ export function Bands(props: {
         </span>
         <span class="head-rate number">{rate > 0 ? `${rateText(rate)}/s` : ''}</span>
         <span class="head-words">
-          {kindTitles[kind]} · {isDown ? 'no ready pod' : (failure ?? stateOf(placedHeader.head))}
+          {kindTitles[kind]} · {isDown ? 'no ready pod' : (failure ?? statusText(placedHeader.head))}
         </span>
       </button>
     );
@@ -77,13 +77,13 @@ export function Bands(props: {
             ))}
           </div>
         ))}
-      {connections.value.length === 0 || visitors === undefined ? null : <TrafficLayer {...props} />}
+      {connections.value.length === 0 || externalClientsBox === undefined ? null : <TrafficLayer {...props} />}
       {chart.heads.map(renderHeader)}
-      {visitors === undefined ? null : (
+      {externalClientsBox === undefined ? null : (
         <button
           type="button"
           class={`node node-client visitors ${highlightClass(['visitors'])}`}
-          style={boxStyle(visitors)}
+          style={boxStyle(externalClientsBox)}
           aria-pressed={selected === 'connections'}
           onClick={() => select('connections')}
         >
@@ -111,7 +111,7 @@ function collectCallers({ pods }: Chart, sinceMs: number): Map<string, Set<strin
   return callersByService;
 }
 
-function stateOf({ pods, endpoints = [], rules, isServed }: RowHeader): string {
+function statusText({ pods, endpoints = [], rules, isServed }: RowHeader): string {
   if (isServed === false) return 'no address';
   if (rules !== undefined) return rules.length === 1 ? '1 rule' : `${rules.length} rules`;
   if (endpoints.length > 0)

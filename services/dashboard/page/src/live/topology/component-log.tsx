@@ -18,22 +18,22 @@ export function ComponentLog({ name }: { readonly name: string }) {
   const lines = useSignal<readonly LogLine[] | undefined>(undefined);
   const errorMessage = useSignal('');
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     const refresh = async () => {
       try {
         const query = { component: name, limit: linesMax };
-        lines.value = (await queryHistory<LogResponse>('logs', query, unmounted.signal)).lines.toReversed();
+        lines.value = (await queryHistory<LogResponse>('logs', query, abortController.signal)).lines.toReversed();
         errorMessage.value = '';
       } catch (error) {
-        if (unmounted.signal.aborted) return;
+        if (abortController.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
         errorMessage.value = error.message;
       }
     };
-    const stop = poll(refresh, pollMs);
+    const stopPolling = poll(refresh, pollMs);
     return () => {
-      unmounted.abort();
-      stop();
+      abortController.abort();
+      stopPolling();
     };
   }, [name]);
   const query = new URLSearchParams({ component: name });

@@ -1,13 +1,13 @@
 import type { Connection } from '@kubelab/telemetry/connections';
 import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
 import type { ConnectionRoute } from '../../model/connection-routes.js';
-import { moveAlong, type Track, trackOf } from '../../model/track.js';
+import { moveAlong, type Track, buildTrack } from '../../model/track.js';
 
 /** Limits the number of moving dots, and how many connections of one report are animated. */
 const dotsMax = 120;
 const connectionsPerReportMax = 7;
 /** The start times of dots that are added together are staggered over this period. */
-const spreadMs = 100;
+const staggerMs = 100;
 /** The dot of a retry starts this long after the dot of the previous attempt. */
 const retryOffsetMs = 150;
 const pixelsPerMs = 0.55;
@@ -27,13 +27,13 @@ export class ConnectionDots {
   readonly #parent: HTMLElement;
   readonly #onOpen: (connection: Connection) => void;
   readonly #dots = new Set<Dot>();
-  readonly #stopClock: () => void;
+  readonly #unsubscribeClock: () => void;
   #frameId: number | undefined;
 
   constructor(parent: HTMLElement, onOpen: (connection: Connection) => void) {
     this.#parent = parent;
     this.#onOpen = onOpen;
-    this.#stopClock = clockSpeed.subscribe(() => this.#animate());
+    this.#unsubscribeClock = clockSpeed.subscribe(() => this.#animate());
   }
 
   add(
@@ -49,14 +49,14 @@ export class ConnectionDots {
         const element = this.#parent.appendChild(document.createElement('span'));
         element.className = `way-dot ${isFailed ? 'way-failed' : 'way-good'}`;
         element.addEventListener('pointerdown', () => this.#onOpen(connection));
-        const startMs = animationNowMs() + (index / sample.length) * spreadMs + attempt * retryOffsetMs;
-        this.#dots.add({ element, track: trackOf(route), startMs });
+        const startMs = animationNowMs() + (index / sample.length) * staggerMs + attempt * retryOffsetMs;
+        this.#dots.add({ element, track: buildTrack(route), startMs });
       }
     this.#animate();
   }
 
   stop(): void {
-    this.#stopClock();
+    this.#unsubscribeClock();
     this.#dots.clear();
     this.#parent.replaceChildren();
   }

@@ -7,7 +7,7 @@ import { connections } from '../connections.js';
 import { connectionFilterFor } from './connection-selection.js';
 
 const rowsMax = 40;
-const tones = {
+const toneByResult = {
   ok: 'good',
   open: 'good',
   rerouted: 'warn',
@@ -22,7 +22,7 @@ export function routeText(connection: Connection): string {
 }
 
 export function ResultBadge({ connection }: { readonly connection: Connection }) {
-  return <span class={`badge badge-${tones[resultOf(connection)]}`}>{resultOf(connection)}</span>;
+  return <span class={`badge badge-${toneByResult[resultOf(connection)]}`}>{resultOf(connection)}</span>;
 }
 
 /**

@@ -1,5 +1,5 @@
 import { failedAttempts, lastHop, explainConnection, resultOf, shortKey } from '@kubelab/telemetry/connections';
-import { stepsOf } from '../../model/connection-steps.js';
+import { buildConnectionSteps } from '../../model/connection-steps.js';
 import { bytesText, clockText, durationText } from '../../model/format.js';
 import { hasProblem } from '../../model/recent-connections.js';
 import { components } from '../live.js';
@@ -49,7 +49,7 @@ export function ConnectionPanel(props: {
         <p class="side-text">A retry succeeded, so the client saw no error.</p>
       ) : null}
       <ol class="connection-steps">
-        {stepsOf(connection).map(({ afterMs, actor, text, isFailed }, index) => (
+        {buildConnectionSteps(connection).map(({ afterMs, actor, text, isFailed }, index) => (
           <li key={index} class={isFailed ? 'is-failed' : ''}>
             <time class="muted number">+{durationText(afterMs)}</time>
             <strong>{actor}</strong> {text}

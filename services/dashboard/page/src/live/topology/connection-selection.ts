@@ -7,9 +7,9 @@ import { connections } from '../connections.js';
  */
 let cachedConnection: Connection | undefined;
 
-/** Returns the connection selected in the topology view, if `selected` has the form `connection/ID`. */
-export function findSelectedConnection(selected: string): Connection | undefined {
-  const [kind, id] = selected.split('/');
+/** Returns the connection selected in the topology view, if `selection` has the form `connection/ID`. */
+export function findSelectedConnection(selection: string): Connection | undefined {
+  const [kind, id] = selection.split('/');
   if (kind !== 'connection') return undefined;
   cachedConnection = connections.value.find((connection) => connection.id === id) ?? cachedConnection;
   return cachedConnection?.id === id ? cachedConnection : undefined;
@@ -19,8 +19,8 @@ export function findSelectedConnection(selected: string): Connection | undefined
  * Returns a predicate that matches the selected connection, or the connections of the selected Service or
  * Ingress. Without a selection, all connections match.
  */
-export function connectionFilterFor(selected: string): (connection: Connection) => boolean {
-  const [, kind, key] = /^(\w+)\/(.*)$/.exec(selected) ?? [];
+export function connectionFilterFor(selection: string): (connection: Connection) => boolean {
+  const [, kind, key] = /^(\w+)\/(.*)$/.exec(selection) ?? [];
   return ({ id, service, hops }) => {
     if (kind === 'ingress') return hops.some(({ ingress }) => ingress === key);
     return kind === undefined || key === (kind === 'service' ? service : id);

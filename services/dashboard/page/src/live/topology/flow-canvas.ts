@@ -7,7 +7,7 @@ import { messageGroupOf, type MessageGroup, messageGroups } from '../../model/ki
 import type { Layout } from '../../model/layout.js';
 import { linkKey } from '../../model/rates.js';
 import { routeOf } from '../../model/routes.js';
-import { moveAlong, type Track, trackOf } from '../../model/track.js';
+import { moveAlong, type Track, buildTrack } from '../../model/track.js';
 
 /** Limit of visible sparks. Additional messages make sparks wider instead. */
 const sparksMax = 1_200;
@@ -16,7 +16,7 @@ const sparksPerFlow = 3;
  * The server reports message counts at this interval. The start times of a report's sparks are staggered over
  * the interval.
  */
-const spreadMs = 100;
+const staggerMs = 100;
 const pixelsPerMs = 0.42;
 const flightMsMin = 260;
 const sparkLength = 6;
@@ -52,7 +52,7 @@ interface Spark extends Line {
   readonly isReversed: boolean;
   readonly startMs: number;
   readonly flightMs: number;
-  readonly size: number;
+  readonly widthIndex: number;
   readonly group: MessageGroup;
 }
 
@@ -74,13 +74,13 @@ export class FlowCanvas {
   readonly #reducedMotion: boolean;
   #layout: Layout | undefined;
   /** A fingerprint of the scale and the card positions. The canvas is reset only when this value changes. */
-  #signature = '';
+  #layoutFingerprint = '';
   /** The geometry of each link, by link key. Computed when the link is first drawn. */
   #lines = new Map<string, Line>();
   #links: readonly DrawnLink[] = [];
   /** The keys of `#links`. Messages on other links get no sparks. */
   #linkKeys: ReadonlySet<string> = new Set();
-  #selected = '';
+  #selectedKey = '';
   #hoveredKey = '';
   #scale = 1;
   #sparks: Spark[] = [];
@@ -107,9 +107,9 @@ export class FlowCanvas {
   }
 
   setLayout(layout: Layout, scale: number): void {
-    const signature = JSON.stringify([scale, layout.width, ...layout.places.values()]);
-    if (signature === this.#signature) return;
-    this.#signature = signature;
+    const fingerprint = JSON.stringify([scale, layout.width, ...layout.places.values()]);
+    if (fingerprint === this.#layoutFingerprint) return;
+    this.#layoutFingerprint = fingerprint;
     this.#layout = layout;
     this.#lines = new Map();
     this.#scale = scale;
@@ -129,10 +129,10 @@ export class FlowCanvas {
     this.#animate();
   }
 
-  show(links: readonly DrawnLink[], options: { selected: string; hiddenGroups: ReadonlySet<MessageGroup> }): void {
+  setLinks(links: readonly DrawnLink[], options: { selected: string; hiddenGroups: ReadonlySet<MessageGroup> }): void {
     this.#links = links;
     this.#linkKeys = new Set(links.map(({ key }) => key));
-    this.#selected = options.selected;
+    this.#selectedKey = options.selected;
     this.#hiddenGroups = options.hiddenGroups;
     this.#animate();
   }
@@ -163,10 +163,10 @@ export class FlowCanvas {
       const sparkCount = Math.min(messages, sparksPerFlow, sparksMax - this.#sparks.length);
       const flightMs = Math.max(flightMsMin, line.track.length / pixelsPerMs);
       const messagesPerSpark = messages / Math.max(1, sparkCount);
-      const size = messagesPerSpark <= 1 ? 0 : messagesPerSpark <= 4 ? 1 : 2;
+      const widthIndex = messagesPerSpark <= 1 ? 0 : messagesPerSpark <= 4 ? 1 : 2;
       for (let spark = 0; spark < sparkCount; spark += 1) {
-        const startMs = nowMs + ((spark + 0.5) / sparkCount) * spreadMs;
-        this.#sparks.push({ isReversed, startMs, flightMs, size, group, ...line });
+        const startMs = nowMs + ((spark + 0.5) / sparkCount) * staggerMs;
+        this.#sparks.push({ isReversed, startMs, flightMs, widthIndex, group, ...line });
       }
     }
   }
@@ -197,7 +197,7 @@ export class FlowCanvas {
     const route = routeOf(start, end, this.#layout);
     const path = new Path2D();
     for (const { x, y } of route) path.lineTo(x, y);
-    const line = { track: trackOf(route), path };
+    const line = { track: buildTrack(route), path };
     this.#lines.set(key, line);
     return line;
   }
@@ -255,8 +255,8 @@ export class FlowCanvas {
     context.strokeStyle = this.#colours.accent;
     for (const { key, style } of this.#links) {
       const touchesSelection =
-        style === 'busy' && key.split('|').some((end) => end === this.#selected || end === this.#hoveredKey);
-      if (touchesSelection || key === this.#selected || key === this.#hoveredKey) stroke(key);
+        style === 'busy' && key.split('|').some((end) => end === this.#selectedKey || end === this.#hoveredKey);
+      if (touchesSelection || key === this.#selectedKey || key === this.#hoveredKey) stroke(key);
     }
   }
 
@@ -270,11 +270,11 @@ export class FlowCanvas {
     context.lineCap = 'round';
     for (const group of messageGroups) {
       context.strokeStyle = this.#colours.groups[group];
-      sparkWidths.forEach((width, size) => {
+      sparkWidths.forEach((width, widthIndex) => {
         context.lineWidth = width;
         context.beginPath();
         for (const spark of this.#sparks) {
-          if (spark.group !== group || spark.size !== size || nowMs < spark.startMs) continue;
+          if (spark.group !== group || spark.widthIndex !== widthIndex || nowMs < spark.startMs) continue;
           const { track, isReversed } = spark;
           const distance = ((nowMs - spark.startMs) / spark.flightMs) * track.length;
           // Each direction keeps to its right, so that requests and responses do not overlap.

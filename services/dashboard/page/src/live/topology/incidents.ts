@@ -28,7 +28,7 @@ export function useIncidents(): RecentIncidents {
   const receivedMs = useSignal<number | undefined>(undefined);
   const recentIncidents = useSignal<RecentIncidents>({ incidents: [], receivedMs, error: '' });
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     let lastCorrectedVersion = '';
     const refresh = async () => {
       try {
@@ -36,7 +36,7 @@ export function useIncidents(): RecentIncidents {
         const { incidents, freshness } = await queryHistory<IncidentList>(
           'incidents',
           period,
-          unmounted.signal,
+          abortController.signal,
         );
         receivedMs.value = clusterNowMs();
         recentIncidents.value = { incidents, freshness, receivedMs, error: '' };
@@ -44,19 +44,19 @@ export function useIncidents(): RecentIncidents {
         const incident = latestEntry && findRelatedIncident(latestEntry, incidents);
         const version = `${latestEntry?.name} ${latestEntry?.text} ${incident?.id} ${incident?.stepCount}`;
         if (incident === undefined || version === lastCorrectedVersion) return;
-        const { steps } = await queryHistory<Incident>('incident', { id: incident.id }, unmounted.signal);
+        const { steps } = await queryHistory<Incident>('incident', { id: incident.id }, abortController.signal);
         lastCorrectedVersion = version;
         updateActivity((activityLog) => activityLog.correctTimes(steps));
       } catch (error) {
-        if (unmounted.signal.aborted) return;
+        if (abortController.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
         recentIncidents.value = { ...recentIncidents.peek(), error: error.message };
       }
     };
-    const stop = poll(refresh, pollMs);
+    const stopPolling = poll(refresh, pollMs);
     return () => {
-      unmounted.abort();
-      stop();
+      abortController.abort();
+      stopPolling();
     };
   }, []);
   return recentIncidents.value;

@@ -4,7 +4,7 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { bytesText, clockText } from '../../model/format.js';
 import { messageGroupOf } from '../../model/kinds.js';
-import { filterMessages, formatRow, withMessages } from '../../model/message-rows.js';
+import { filterMessages, formatRow, mergeMessages } from '../../model/message-rows.js';
 import { route, setQuery } from '../../router.js';
 import { Checkbox } from '../../ui/check.js';
 import { ActiveFaults } from '../chaos/active-faults.js';
@@ -15,21 +15,21 @@ import { MessageDialog } from '../messages/message-dialog.js';
 import { SidePanelHeader } from './side-head.js';
 
 /** New messages are collected and shown at this interval, because nobody could read them faster. */
-const showMs = 250;
+const renderIntervalMs = 250;
 
 /** Follows the messages of a link, latest first. */
 function useMessages(edge: readonly [string, string], isFrozen: () => boolean): readonly ListedMessage[] {
   const visibleMessages = useSignal<readonly ListedMessage[]>([]);
   useEffect(() => {
     let receivedMessages = visibleMessages.peek();
-    const stop = watchEdge(edge, (newMessages) => {
-      receivedMessages = withMessages(receivedMessages, newMessages);
+    const stopWatching = watchEdge(edge, (newMessages) => {
+      receivedMessages = mergeMessages(receivedMessages, newMessages);
     });
     const timer = setInterval(() => {
       if (!isFrozen() || visibleMessages.peek().length === 0) visibleMessages.value = receivedMessages;
-    }, showMs);
+    }, renderIntervalMs);
     return () => {
-      stop();
+      stopWatching();
       clearInterval(timer);
     };
   }, [edge.join()]);

@@ -3,7 +3,7 @@ import { parseInstanceName } from '@kubelab/topology';
 import { messageGroupOf } from '../../model/kinds.js';
 import { clientName, type Layout } from '../../model/layout.js';
 import { routeOf } from '../../model/routes.js';
-import { moveAlong, trackOf } from '../../model/track.js';
+import { moveAlong, buildTrack } from '../../model/track.js';
 import { nextMessage } from '../next-message.js';
 import { boxStyle } from './box-style.js';
 
@@ -13,13 +13,13 @@ import { boxStyle } from './box-style.js';
 export function MessageArrow({ layout }: { readonly layout: Layout }) {
   const message = nextMessage.value;
   if (message === undefined) return null;
-  const [senderCard, to] = [message.from, message.to].map((name) =>
+  const [senderCard, receiverCard] = [message.from, message.to].map((name) =>
     layout.places.get(parseInstanceName(name) === undefined ? clientName : name),
   );
-  if (senderCard === undefined || to === undefined || senderCard === to) return null;
+  if (senderCard === undefined || receiverCard === undefined || senderCard === receiverCard) return null;
   // Take the same route as the canvas, which draws each link from the end whose name sorts first.
-  const route = senderCard.name < to.name ? routeOf(senderCard, to, layout) : routeOf(to, senderCard, layout).toReversed();
-  const track = trackOf(route);
+  const route = senderCard.name < receiverCard.name ? routeOf(senderCard, receiverCard, layout) : routeOf(receiverCard, senderCard, layout).toReversed();
+  const track = buildTrack(route);
   // Two points near the middle of the route give the position and direction of the arrowhead.
   const [tail, head] = [
     { x: 0, y: 0 },
@@ -37,7 +37,7 @@ export function MessageArrow({ layout }: { readonly layout: Layout }) {
       <div style={boxStyle(senderCard)}>
         <span class={`swatch-${messageGroupOf(message.kind)}`}>{message.kind}</span>
       </div>
-      <div class="message-receiver" style={boxStyle(to)} />
+      <div class="message-receiver" style={boxStyle(receiverCard)} />
     </div>
   );
 }

@@ -8,17 +8,17 @@ import { highlightClass } from './scene.js';
 export function ComponentCard(props: {
   readonly position: PlacedCard;
   readonly card: Card;
-  readonly selected: boolean;
+  readonly isSelected: boolean;
   readonly select: (selection: string) => void;
   readonly onHover: (name: string) => void;
 }) {
-  const { position, card, selected, select, onHover } = props;
+  const { position, card, isSelected, select, onHover } = props;
   return (
     <li style={boxStyle(position)}>
       <button
         type="button"
         class={`node node-${card.variant} ${card.isLeader ? 'node-leads' : ''} ${highlightClass(partsOfComponent(position.name))}`}
-        aria-pressed={selected}
+        aria-pressed={isSelected}
         data-component={position.name}
         title={position.name}
         onPointerEnter={() => onHover(position.name)}

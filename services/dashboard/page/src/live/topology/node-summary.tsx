@@ -15,13 +15,13 @@ export function NodeSummary({ placement: { nodes, pods } }: { readonly placement
   if (pods.length === 0 || nodes.length === 0) return null;
   const isDown = (node: string) =>
     components.value.some(({ name, state }) => name === node && (state === 'down' || state === 'silent'));
-  const sorted = nodes.toSorted(
+  const sortedNodes = nodes.toSorted(
     (a, b) => Number(a.ready && !isDown(a.name)) - Number(b.ready && !isDown(b.name)),
   );
   const healthRank = ({ tone }: Placement['pods'][number]) => ['ready', 'done'].indexOf(tone);
   return (
     <ul class="node-summary card" aria-label="Nodes and pods">
-      {sorted.slice(0, nodesMax).map(({ name, ready }) => {
+      {sortedNodes.slice(0, nodesMax).map(({ name, ready }) => {
         const nodePods = pods.filter(({ node }) => node === name).sort((a, b) => healthRank(a) - healthRank(b));
         const [tone, status] = !ready
           ? ['bad', 'NotReady']

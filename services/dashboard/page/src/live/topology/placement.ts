@@ -1,6 +1,6 @@
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { filterAndLimitRows, toIngressCard, type Row, buildRows, serviceCard, sliceCard } from '../../model/application.js';
+import { filterAndLimitRows, toIngressCard, type Row, buildRows, toServiceCard, toSliceCard } from '../../model/application.js';
 import { otherNodes } from '../../model/layout.js';
 import { type PodMove, PodMoveTracker } from '../../model/pod-places.js';
 import type { Scene } from '../../model/scene.js';
@@ -30,7 +30,7 @@ export interface Placement {
   readonly hasOtherNodes: boolean;
   /** Nodes that get a separate box although their kubelet is not run by kubelab. */
   readonly foreignNodes: readonly string[];
-  readonly unscheduled: readonly PodCell[];
+  readonly unscheduledPods: readonly PodCell[];
   /** The replacement pods that were scheduled in the latest update. */
   readonly moves: readonly PodMove[];
   /** Why the nodes and pods may be outdated, or ''. */
@@ -56,12 +56,12 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
   const nodes = useMemo(() => nodeFeed?.items.items() ?? [], [nodesVersion]);
   const [replicaSets, statefulSets] = [useReplicaSets(''), useWorkloads('statefulsets', '')];
   const listOwners = () => [...(replicaSets?.items.items() ?? []), ...(statefulSets?.items.items() ?? [])];
-  const services = useObjects({ path: '/api/v1/services' }, serviceCard).items;
+  const services = useObjects({ path: '/api/v1/services' }, toServiceCard).items;
   const ingresses = useObjects({ path: '/apis/networking.k8s.io/v1/ingresses' }, toIngressCard).items;
-  const slices = useObjects(slicesWithoutSelector, sliceCard).items;
-  const tracker = useMemo(() => new PodMoveTracker(), []);
+  const slices = useObjects(slicesWithoutSelector, toSliceCard).items;
+  const moveTracker = useMemo(() => new PodMoveTracker(), []);
   const moves = useMemo(
-    () => (podsVersion === 0 ? [] : tracker.update(pods, clusterNowMs(), listOwners())),
+    () => (podsVersion === 0 ? [] : moveTracker.update(pods, clusterNowMs(), listOwners())),
     [pods],
   );
   useEffect(() => reportMoves(moves), [moves]);
@@ -91,7 +91,7 @@ export function usePlacement(componentNames: readonly string[], show: Scene['sho
       boxOf,
       show,
       ...filterAndLimitRows(buildRows({ services, ingresses, slices, pods }, show), filter),
-      unscheduled: contentsByBox.get('')?.pods ?? [],
+      unscheduledPods: contentsByBox.get('')?.pods ?? [],
       pods,
       moves,
       error,

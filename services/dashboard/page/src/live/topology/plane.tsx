@@ -53,7 +53,7 @@ const isObserver = (name: string) => parseInstanceName(name)?.description.observ
 const isDrawnElsewhere = (key: string) => /load-balancer|^client\|dns/.test(key);
 
 /** Maintains the canvas with its links and flows. */
-function useDiagram(props: TopologyDiagramProps, layout: Layout | undefined, scale: number) {
+function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, scale: number) {
   const { componentNames, faults, onFlow, links, hiddenGroups, selected } = props;
   const canvas = useRef<HTMLCanvasElement>(null);
   const flowCanvas = useRef<FlowCanvas | undefined>(undefined);
@@ -64,13 +64,13 @@ function useDiagram(props: TopologyDiagramProps, layout: Layout | undefined, sca
     const clock = props.placement === undefined ? recordingClock : liveClock;
     const newCanvas = new FlowCanvas(element, context, clock);
     flowCanvas.current = newCanvas;
-    const stopFlow = onFlow((flows) => newCanvas.addFlows(flows));
-    const stopTheme = effectiveTheme.subscribe(() => requestAnimationFrame(() => newCanvas.recolour()));
+    const unsubscribeFlows = onFlow((flows) => newCanvas.addFlows(flows));
+    const unsubscribeTheme = effectiveTheme.subscribe(() => requestAnimationFrame(() => newCanvas.recolour()));
     // scripts/measurements/dashboard.mjs reads the number of drawn frames, which is not exposed otherwise.
     Object.defineProperty(element, 'framesDrawn', { get: () => newCanvas.framesDrawn });
     return () => {
-      stopFlow();
-      stopTheme();
+      unsubscribeFlows();
+      unsubscribeTheme();
       newCanvas.stop();
     };
   }, []);
@@ -101,7 +101,7 @@ function useDiagram(props: TopologyDiagramProps, layout: Layout | undefined, sca
       key,
       style: brokenKeys.has(key) ? ('faulty' as const) : busyKeys.has(key) ? ('busy' as const) : ('quiet' as const),
     }));
-    flowCanvas.current?.show(drawnLinks, { selected, hiddenGroups });
+    flowCanvas.current?.setLinks(drawnLinks, { selected, hiddenGroups });
   }, [links, selected, hiddenGroups, faults, plannedKeys, downNames]);
   return { canvas, drawing: flowCanvas };
 }
@@ -115,11 +115,11 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
   const { chart, scale } = useChart(componentNames, placement, size, downComponents);
   const layout = chart?.layout;
   const height = Math.floor((layout?.height ?? 0) * scale);
-  const { canvas, drawing: flowCanvas } = useDiagram(props, layout, scale);
+  const { canvas, drawing: flowCanvas } = useFlowCanvas(props, layout, scale);
   const linkAt = (event: MouseEvent) => flowCanvas.current?.linkAt(event.offsetX, event.offsetY);
-  const stateOf = new Map(states.map((state) => [state.name, state]));
-  const getCard = (name: string) => buildCard(name, stateOf.get(name), members);
-  const scaled = { transform: `scale(${scale})` };
+  const statesByName = new Map(states.map((state) => [state.name, state]));
+  const getCard = (name: string) => buildCard(name, statesByName.get(name), members);
+  const scaleStyle = { transform: `scale(${scale})` };
   return (
     <div class={`plane card ${scale < smallScale ? 'plane-small' : ''}`} ref={frameRef}>
       {layout?.places.size === 0 && layout.machines.length === 0 ? (
@@ -129,7 +129,7 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
         class="plane-inner"
         style={{ height: `${height}px`, top: `${Math.max(0, Math.floor((size.height - height) / 2))}px` }}
       >
-        <div class="plane-layer" style={scaled}>
+        <div class="plane-layer" style={scaleStyle}>
           {layout?.captions.map(({ text, x, y }) => (
             <span class="plane-caption" key={text} style={{ left: `${x}px`, top: `${y}px` }}>
               {text}
@@ -149,7 +149,7 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
             if (key !== undefined) select(key);
           }}
         />
-        <div class="plane-layer" style={scaled}>
+        <div class="plane-layer" style={scaleStyle}>
           {chart?.heads.length ? <Bands chart={chart} selected={selected} select={select} /> : null}
           {placement && chart?.pods.size ? (
             <PodLinks chart={chart} pods={placement.pods} select={select} />
@@ -167,19 +167,19 @@ export function TopologyDiagram(props: TopologyDiagramProps) {
             />
           ))}
         </div>
-        <ul class="plane-layer plane-nodes" style={scaled}>
+        <ul class="plane-layer plane-nodes" style={scaleStyle}>
           {[...(layout?.places.values() ?? [])].map((place) => (
             <ComponentCard
               key={place.name}
               position={place}
               card={getCard(place.name)}
-              selected={selected === place.name}
+              isSelected={selected === place.name}
               select={select}
               onHover={(name) => flowCanvas.current?.hover(name)}
             />
           ))}
         </ul>
-        <div class="plane-layer" style={scaled}>
+        <div class="plane-layer" style={scaleStyle}>
           {layout === undefined || placement === undefined ? null : <MessageArrow layout={layout} />}
         </div>
       </div>

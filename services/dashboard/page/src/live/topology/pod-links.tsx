@@ -14,7 +14,7 @@ import { lastSeenMs } from '../../model/recent-connections.js';
 import { poll } from '../../objects/clock.js';
 import type { PodCell } from '../../objects/model/pods.js';
 import { queryHistory } from '../../past.js';
-import { tab } from '../../tab/tab.js';
+import { browserCluster } from '../../tab/tab.js';
 import { activeFaults } from '../chaos/chaos.js';
 import { connectionFailures } from '../connections.js';
 import { flowsError, observedFlows, podProblems } from './pod-traffic-state.js';
@@ -70,7 +70,7 @@ export function PodLinks(props: {
           key={link.key}
           class={`pod-link-label number pod-link-${link.state}`}
           style={{ left: `${link.label.x}px`, top: `${link.label.y}px` }}
-          title={titleOf(link)}
+          title={formatTooltip(link)}
           onClick={() => select('connections')}
         >
           {isBroken(link) ? `✕ ${link.state}` : `${bytesText(link.bytesPerSecond)}/s`}
@@ -85,7 +85,7 @@ function isMutual(flows: PodLink['flows']): boolean {
   return new Set(flows.map(({ client }) => client.key)).size > 1;
 }
 
-function titleOf({ flows, cut }: PodLink): string {
+function formatTooltip({ flows, cut }: PodLink): string {
   const lines = flows.map((flow) => `${flow.id}: ${flowText(flow, bytesText)}`);
   return lines.concat(cut === undefined ? [] : `fault ${cut.id}: ${cut.text}`).join('\n');
 }
@@ -98,26 +98,26 @@ function unresponsivePodOf(connection: Connection): string[] {
 }
 
 function pollFlows(): () => void {
-  const unmounted = new AbortController();
+  const abortController = new AbortController();
   const refresh = async () => {
     // Skip polling for an in-browser cluster, whose simulated pods have no kernel sockets.
-    if (tab.peek() !== undefined) return;
+    if (browserCluster.peek() !== undefined) return;
     try {
       observedFlows.value = podFlows(
-        (await queryHistory<SocketsResponse>('sockets', {}, unmounted.signal)).pods,
+        (await queryHistory<SocketsResponse>('sockets', {}, abortController.signal)).pods,
       );
       flowsError.value = '';
     } catch (error) {
-      if (unmounted.signal.aborted) return;
+      if (abortController.signal.aborted) return;
       if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
       observedFlows.value = [];
       flowsError.value = error.message;
     }
   };
-  const stop = poll(refresh, socketSampleMs);
+  const stopPolling = poll(refresh, socketSampleMs);
   return () => {
-    unmounted.abort();
-    stop();
+    abortController.abort();
+    stopPolling();
     observedFlows.value = [];
     podProblems.value = new Map();
   };

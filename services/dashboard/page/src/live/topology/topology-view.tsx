@@ -8,7 +8,7 @@ import { groupTitles, type MessageGroup, messageGroups } from '../../model/kinds
 import { clientName, showsNodes } from '../../model/layout.js';
 import { type LinkRate, Rates } from '../../model/rates.js';
 import { plannedLinks } from '../../model/routes.js';
-import { type Scene, shows } from '../../model/scene.js';
+import { type Scene, showsAny } from '../../model/scene.js';
 import { route, setQuery } from '../../router.js';
 import { onRewind } from '../../tab/tab.js';
 import { CollapsibleFilters } from '../../ui/collapsible-filters.js';
@@ -27,7 +27,7 @@ import { scene } from './scene.js';
 
 const ratesRefreshMs = 500;
 /** Each new pod has no node for a moment. Pods are shown as waiting only after this time. */
-const unscheduledMs = 1_000;
+const unscheduledDelayMs = 1_000;
 const unscheduledMax = 5;
 const allLinksSelection = 'links';
 /** With this many rows, the view offers to filter them. */
@@ -69,7 +69,7 @@ export default function TopologyView() {
   }, [placement.moves]);
   const selected = query.get('select') ?? '';
   const select = (selection: string) => setQuery({ select: selection === selected ? undefined : selection });
-  const total = links.reduce((sum, { perSecond }) => sum + perSecond, 0);
+  const totalRate = links.reduce((sum, { perSecond }) => sum + perSecond, 0);
   return (
     <div class="topology">
       <header class="view-head">
@@ -84,13 +84,13 @@ export default function TopologyView() {
               aria-pressed={selected === allLinksSelection}
               onClick={() => select(allLinksSelection)}
             >
-              Links: {total === 0 ? 'no messages received' : `${countText(total)} messages/s`}
+              Links: {totalRate === 0 ? 'no messages received' : `${countText(totalRate)} messages/s`}
             </button>
           )}
           <Legend
             show={show}
             hiddenGroups={hiddenGroups.value}
-            toggle={(group) => (hiddenGroups.value = toggled(hiddenGroups.value, group))}
+            toggle={(group) => (hiddenGroups.value = toggleGroup(hiddenGroups.value, group))}
           />
         </CollapsibleFilters>
         <ProblemBadges error={placement.error} />
@@ -118,7 +118,7 @@ export default function TopologyView() {
               select={select}
             />
           )}
-          {showsNodes(show) ? <Unscheduled pods={placement.unscheduled} /> : null}
+          {showsNodes(show) ? <UnscheduledPods pods={placement.unscheduledPods} /> : null}
         </div>
         {selected === '' ? null : (
           <aside class="topology-side card" aria-label="Details">
@@ -130,7 +130,7 @@ export default function TopologyView() {
         {connections.value.length > 0 && placement.rows.some(({ headers }) => headers.length > 0) ? (
           <ConnectionsStrip select={select} />
         ) : null}
-        {shows(guideParts, ['etcd-raft']) ? <ActivityStrip /> : null}
+        {showsAny(guideParts, ['etcd-raft']) ? <ActivityStrip /> : null}
       </div>
     </div>
   );
@@ -149,25 +149,25 @@ function useLinks(componentNames: readonly string[]): readonly LinkRate[] {
   return useMemo(() => {
     // Leave out the dashboard's own server and the messages that it receives.
     const drawnNames = new Set([clientName, ...componentNames]);
-    const used = measuredLinks.value.filter(({ a, b }) => drawnNames.has(a) && drawnNames.has(b));
-    const usedKeys = new Set(used.map(({ key }) => key));
-    const unused = [...plannedKeys]
+    const usedLinks = measuredLinks.value.filter(({ a, b }) => drawnNames.has(a) && drawnNames.has(b));
+    const usedKeys = new Set(usedLinks.map(({ key }) => key));
+    const unusedLinks = [...plannedKeys]
       .filter((key) => !usedKeys.has(key))
       .map((key) => {
         const [a = '', b = ''] = key.split('|');
         return { key, a, b, perSecond: 0, bytesPerSecond: 0 };
       });
-    return [...used, ...unused];
+    return [...usedLinks, ...unusedLinks];
   }, [measuredLinks.value, plannedKeys]);
 }
 
-function Unscheduled({ pods }: { readonly pods: Placement['unscheduled'] }) {
+function UnscheduledPods({ pods }: { readonly pods: Placement['unscheduledPods'] }) {
   const isShown = useSignal(false);
   const hasPods = pods.length > 0;
   useEffect(() => {
     isShown.value = false;
     if (!hasPods) return;
-    const timer = setTimeout(() => (isShown.value = true), unscheduledMs);
+    const timer = setTimeout(() => (isShown.value = true), unscheduledDelayMs);
     return () => clearTimeout(timer);
   }, [hasPods]);
   if (!hasPods || !isShown.value) return null;
@@ -212,7 +212,7 @@ function DiagramFilters({ placement: { show, rows, isTruncated } }: { readonly p
   );
 }
 
-function toggled(set: ReadonlySet<MessageGroup>, group: MessageGroup): ReadonlySet<MessageGroup> {
+function toggleGroup(set: ReadonlySet<MessageGroup>, group: MessageGroup): ReadonlySet<MessageGroup> {
   const updatedGroups = new Set(set);
   if (!updatedGroups.delete(group)) updatedGroups.add(group);
   return updatedGroups;

@@ -22,15 +22,15 @@ export function TrafficLayer(props: {
   readonly select: (selection: string) => void;
 }) {
   const { chart, selected, select } = props;
-  const ways = useMemo(() => memoizeRoutes(chart), [chart]);
+  const routesOf = useMemo(() => memoizeRoutes(chart), [chart]);
   const openConnection = ({ id }: Connection) => select(`connection/${id}`);
   const dotLayerRef = useRef<HTMLDivElement>(null);
-  const latestProps = useRef({ ways, selected, open: openConnection });
-  latestProps.current = { ways, selected, open: openConnection };
+  const latestProps = useRef({ ways: routesOf, selected, open: openConnection });
+  latestProps.current = { ways: routesOf, selected, open: openConnection };
   useEffect(() => {
     if (dotLayerRef.current === null) return;
     const dots = new ConnectionDots(dotLayerRef.current, (connection) => latestProps.current.open(connection));
-    const stop = newConnections.subscribe((reportedConnections) => {
+    const unsubscribe = newConnections.subscribe((reportedConnections) => {
       const visibleConnections = reportedConnections.filter(connectionFilterFor(latestProps.current.selected));
       dots.add(
         visibleConnections.filter((connection) => clusterNowMs() - lastSeenMs(connection) < markVisibleMs),
@@ -38,7 +38,7 @@ export function TrafficLayer(props: {
       );
     });
     return () => {
-      stop();
+      unsubscribe();
       dots.stop();
     };
   }, [chart.layout.width, chart.layout.visitors?.y]);
@@ -49,7 +49,7 @@ export function TrafficLayer(props: {
   const markedConnections = new Set(selectedConnection ? [selectedConnection] : connectionFailures.value);
   for (const connection of selectedConnection ? [selectedConnection] : connections.value.filter(connectionFilterFor(selected))) {
     const ageMs = selectedConnection ? 0 : nowMs - lastSeenMs(connection);
-    for (const line of ageMs < markVisibleMs ? ways(connection) : []) {
+    for (const line of ageMs < markVisibleMs ? routesOf(connection) : []) {
       if (ageMs < lineVisibleMs || resultOf(connection) === 'stalled') lines.add(line);
       if (line.isFailed && markedConnections.has(connection))
         failureMarks.set(`${line.failureMark.x},${line.failureMark.y}`, { connection, ...line.failureMark });
@@ -109,9 +109,9 @@ function memoizeRoutes(chart: Chart): (connection: Connection) => readonly Conne
       hop.attempts.map(({ name, result }) => name + result),
     ]);
     const key = `${service} ${outcome} ${hopKeys}`;
-    const ways = cache.get(key) ?? connectionRoutes(connection, chart);
+    const routes = cache.get(key) ?? connectionRoutes(connection, chart);
     if (cache.size >= cachedRoutesMax) cache.clear();
-    cache.set(key, ways);
-    return ways;
+    cache.set(key, routes);
+    return routes;
   };
 }

@@ -1,6 +1,6 @@
 import { useMemo } from 'preact/hooks';
 import type { Size } from '../../model/boxes.js';
-import { type Chart, buildChart, shapeOf } from '../../model/chart.js';
+import { type Chart, buildChart, rowSizeOf } from '../../model/chart.js';
 import { fitLayout, showsNodes } from '../../model/layout.js';
 import { noMachine } from '../../model/machine-layout.js';
 import type { PodCell } from '../../objects/model/pods.js';
@@ -19,12 +19,12 @@ export function useChart(
   const { rows, show, hasOtherNodes = false, foreignNodes = [] } = placement ?? {};
   const hasNodes = showsNodes(show);
   const machineOf = ({ node }: PodCell) => (hasNodes && placement ? placement.boxOf(node) : noMachine);
-  const shapes = useMemo(
-    () => rows?.map((row) => shapeOf(row, machineOf, show?.includes('containers') ?? false)),
+  const rowSizes = useMemo(
+    () => rows?.map((row) => rowSizeOf(row, machineOf, show?.includes('containers') ?? false)),
     [placement],
   );
   const hasVisitors = rows?.some(({ headers }) => headers.some(({ kind }) => kind !== 'workload')) ?? false;
-  const contents = { names: componentNames, show, rows: shapes, hasVisitors, hasOtherNodes, foreignNodes };
+  const contents = { names: componentNames, show, rows: rowSizes, hasVisitors, hasOtherNodes, foreignNodes };
   const scaledLayout = useMemo(
     () => (frame.width > 0 ? fitLayout(contents, frame) : undefined),
     [frame, JSON.stringify(contents)],

@@ -1,7 +1,7 @@
 import type { SpanRecord } from '@kubelab/telemetry';
 import { useSignal } from '@preact/signals';
 import { durationText } from '../../model/format.js';
-import { ticksOf } from '../../model/trace-axis.js';
+import { computeTicks } from '../../model/trace-axis.js';
 import { flattenTree, spanGroupOf, spanSubject, type TraceNode } from '../../model/trace-layout.js';
 
 const rowsMax = 1_500;
@@ -27,7 +27,7 @@ export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, select
   const collapsedIds = useSignal<ReadonlySet<string>>(new Set());
   const rows = flattenTree(nodes, collapsedIds.value);
   const axisMs = Math.max(1, endMs - startMs) * axisPaddingFactor;
-  const toggle = (id: string) => {
+  const toggleCollapsed = (id: string) => {
     const updatedIds = new Set(collapsedIds.value);
     if (!updatedIds.delete(id)) updatedIds.add(id);
     collapsedIds.value = updatedIds;
@@ -49,7 +49,7 @@ export function CausalTree({ nodes, indent, startMs, endMs, selectedSpan, select
                   class="tree-toggle"
                   aria-expanded={!collapsedIds.value.has(span.spanId)}
                   aria-label={`Effects of ${span.name}`}
-                  onClick={() => toggle(span.spanId)}
+                  onClick={() => toggleCollapsed(span.spanId)}
                 >
                   {collapsedIds.value.has(span.spanId) ? '▸' : '▾'}
                 </button>
@@ -107,7 +107,7 @@ function Bar({
 function Axis({ axisMs }: { readonly axisMs: number }) {
   return (
     <span class="tree-axis number">
-      {ticksOf(axisMs / axisPaddingFactor).map(({ atMs, text }) => (
+      {computeTicks(axisMs / axisPaddingFactor).map(({ atMs, text }) => (
         <span key={atMs} style={{ left: `${(100 * atMs) / axisMs}%` }}>
           {text}
         </span>

@@ -3,7 +3,7 @@ import { useRef } from 'preact/hooks';
 import { durationText } from '../../model/format.js';
 import {
   type SequenceArrow,
-  sequenceOf,
+  buildSequence,
   spanGroupOf,
   spanSubject,
   type TimelineNode,
@@ -16,7 +16,7 @@ const rowHeight = 34;
 /** After a pause longer than this, there is more space before the next arrow. */
 const pauseMs = 100;
 const pauseHeight = 14;
-const timeWidth = 72;
+const timeColumnWidth = 72;
 const arrowsMax = 400;
 const arrowheadLength = 7;
 /** The average width of a letter in a label. */
@@ -35,17 +35,17 @@ export function SequenceDiagram(props: {
 }) {
   const { nodes, startMs, selectedSpan, selectSpan } = props;
   const frameRef = useRef<HTMLDivElement>(null);
-  const availableWidth = useSize(frameRef).width - timeWidth;
-  const { lanes, arrows } = sequenceOf(nodes);
+  const availableWidth = useSize(frameRef).width - timeColumnWidth;
+  const { lanes, arrows } = buildSequence(nodes);
   const laneWidth = Math.min(laneWidthMax, Math.max(laneWidthMin, availableWidth / lanes.length));
-  const x = (name: string) => timeWidth + (lanes.indexOf(name) + 0.5) * laneWidth;
+  const laneX = (name: string) => timeColumnWidth + (lanes.indexOf(name) + 0.5) * laneWidth;
   const rows = layOutRows(arrows.slice(0, arrowsMax));
-  const [width, height] = [timeWidth + lanes.length * laneWidth, (rows.at(-1)?.y ?? 0) + 20];
+  const [width, height] = [timeColumnWidth + lanes.length * laneWidth, (rows.at(-1)?.y ?? 0) + 20];
   return (
     <div class="card sequence" ref={frameRef}>
       <div class="sequence-lanes" style={{ width: `${width}px` }}>
         {lanes.map((name) => (
-          <span key={name} style={{ left: `${x(name)}px` }}>
+          <span key={name} style={{ left: `${laneX(name)}px` }}>
             {name}
           </span>
         ))}
@@ -53,13 +53,13 @@ export function SequenceDiagram(props: {
       <div class="sequence-body" style={{ width: `${width}px`, height: `${height}px` }}>
         <svg width={width} height={height} aria-hidden="true">
           {lanes.map((name) => (
-            <line key={name} class="lane" x1={x(name)} x2={x(name)} y1="0" y2={height} />
+            <line key={name} class="lane" x1={laneX(name)} x2={laneX(name)} y1="0" y2={height} />
           ))}
           {rows.map((row) => (
-            <ActivationBar key={row.span.spanId} row={row} x={x(row.to)} rows={rows} />
+            <ActivationBar key={row.span.spanId} row={row} x={laneX(row.to)} rows={rows} />
           ))}
           {rows.map((row) => (
-            <Arrow key={row.span.spanId} row={row} from={x(row.from)} to={x(row.to)} />
+            <Arrow key={row.span.spanId} row={row} from={laneX(row.from)} to={laneX(row.to)} />
           ))}
         </svg>
         <ol>
@@ -73,14 +73,14 @@ export function SequenceDiagram(props: {
                 class={`sequence-label ${from === to ? 'sequence-own' : ''}`}
                 aria-pressed={selectedSpan?.spanId === span.spanId}
                 title={`${from} to ${to}: ${span.name} ${spanSubject(span)}, ${durationText(span.endMs - span.startMs)}`}
-                style={labelStyle(x(from), x(to), y, laneWidth)}
+                style={labelStyle(laneX(from), laneX(to), y, laneWidth)}
                 onClick={() => selectSpan(span)}
               >
                 <span class="visually-hidden">
                   {from} to {to}:{' '}
                 </span>
                 {span.name}{' '}
-                <DurationLabel span={span} availableWidth={from === to ? laneWidth : Math.abs(x(to) - x(from))} />
+                <DurationLabel span={span} availableWidth={from === to ? laneWidth : Math.abs(laneX(to) - laneX(from))} />
               </button>
             </li>
           ))}

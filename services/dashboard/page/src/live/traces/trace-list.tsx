@@ -1,7 +1,7 @@
 import type { TraceList as KeptTraces, TraceSummary } from '@kubelab/history/changes';
 import { useSignal } from '@preact/signals';
 import type { ComponentChildren } from 'preact';
-import { ApiError, patch, sampledTraceparent } from '../../api.js';
+import { ApiError, patch, createSampledTrace } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { useHistoryQuery } from '../../incidents/use-history-query.js';
 import { groupTraces } from '../../model/folding.js';
@@ -69,7 +69,7 @@ export function TraceList() {
             onInput={(event) => setQuery({ search: event.currentTarget.value })}
           />
         </CollapsibleFilters>
-        <TraceApply />
+        <TraceApplyButton />
       </header>
       {error === undefined ? null : (
         <Notice tone="bad" title="The list could not be read">
@@ -202,21 +202,21 @@ function TraceRow({
 }
 
 /** Sends a traced apply: creates a Deployment with one pod, or restarts it if it exists. */
-function TraceApply() {
+function TraceApplyButton() {
   const isApplying = useSignal(false);
   const error = useSignal('');
   const applyExample = async () => {
     isApplying.value = true;
-    const { traceparent, traceId } = sampledTraceparent();
+    const { traceparent, traceId } = createSampledTrace();
     try {
       const now = new Date(clusterNowMs()).toISOString();
       const annotations = { 'kubectl.kubernetes.io/restartedAt': now };
       const { template } = exampleDeployment.spec;
-      const traced = {
+      const restartedDeployment = {
         ...exampleDeployment,
         spec: { ...exampleDeployment.spec, template: { ...template, metadata: { ...template.metadata, annotations } } },
       };
-      await patch('/apis/apps/v1/namespaces/default/deployments/traced', 'apply', JSON.stringify(traced), {
+      await patch('/apis/apps/v1/namespaces/default/deployments/traced', 'apply', JSON.stringify(restartedDeployment), {
         traceparent,
       });
       navigate(link('/traces', traceId));

@@ -1,10 +1,10 @@
-import { route, segments } from '../../router.js';
+import { route, pathSegments } from '../../router.js';
 import './traces.css';
 import { TraceDetail } from './trace-detail.js';
 import { TraceList } from './trace-list.js';
 
 /** Serves `#/traces` and `#/traces/ID`. */
 export default function TracesView() {
-  const [id] = segments(route.value.path, '/traces');
+  const [id] = pathSegments(route.value.path, '/traces');
   return id === undefined ? <TraceList /> : <TraceDetail key={id} traceId={id} />;
 }

@@ -1,4 +1,4 @@
-import { type LogEntry, SeenGaps, withGaps } from '@kubelab/history/log-gaps';
+import { type LogEntry, SeenGaps, mergeLinesAndGaps } from '@kubelab/history/log-gaps';
 import type { LogLine, LogResponse } from '@kubelab/history/logs';
 import type { Gap } from '@kubelab/history/status';
 import { propertiesOf } from '@kubelab/world/helpers';
@@ -50,12 +50,12 @@ export class LogRows {
 
   addOlder({ lines, gaps, older }: LogResponse): void {
     const fromMs = older === undefined ? 0 : (lines[0]?.timeMs ?? Number.POSITIVE_INFINITY);
-    const unshown = [...this.#seenGaps.add(gaps), ...this.#earlierGaps].sort((a, b) => a.timeMs - b.timeMs);
-    const newRows = withGaps(
+    const pendingGaps = [...this.#seenGaps.add(gaps), ...this.#earlierGaps].sort((a, b) => a.timeMs - b.timeMs);
+    const newRows = mergeLinesAndGaps(
       lines,
-      unshown.filter(({ timeMs }) => timeMs >= fromMs),
+      pendingGaps.filter(({ timeMs }) => timeMs >= fromMs),
     );
-    this.#earlierGaps = unshown.filter(({ timeMs }) => timeMs < fromMs);
+    this.#earlierGaps = pendingGaps.filter(({ timeMs }) => timeMs < fromMs);
     this.#rows = [...newRows, ...this.#rows];
     this.#firstNumber -= newRows.length;
     this.#cursor = older;
@@ -63,7 +63,7 @@ export class LogRows {
 
   /** Returns whether there are new rows. */
   addNewer({ lines, gaps }: LogResponse): boolean {
-    const newRows = withGaps(lines, this.#seenGaps.add(gaps));
+    const newRows = mergeLinesAndGaps(lines, this.#seenGaps.add(gaps));
     if (newRows.length === 0) return false;
     const droppedCount = Math.max(0, this.#rows.length + newRows.length - this.#rowsMax);
     this.#rows = [...this.#rows, ...newRows].slice(droppedCount);

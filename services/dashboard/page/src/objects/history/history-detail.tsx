@@ -28,7 +28,7 @@ interface ObjectState {
  * must have been written at exactly that revision. Tries the history service first and then etcd, which only
  * operators may read.
  */
-async function stateAt(
+async function loadStateAt(
   { group, resource, namespace, name }: ObjectLocation,
   { revision, isExact }: { readonly revision: number; readonly isExact: boolean },
   signal: AbortSignal,
@@ -38,8 +38,8 @@ async function stateAt(
   const historyState = await queryHistory<ObjectAtRevision>('object', body, signal);
   if (isExact ? historyState.modRevision === revision : historyState.change !== undefined) return historyState;
   try {
-    const stored = await requestJson<ObjectState>('/dashboard/history/object', { method: 'POST', body, signal });
-    return isExact && stored.modRevision !== revision ? undefined : stored;
+    const etcdState = await requestJson<ObjectState>('/dashboard/history/object', { method: 'POST', body, signal });
+    return isExact && etcdState.modRevision !== revision ? undefined : etcdState;
   } catch (error) {
     if (error instanceof ApiError) return undefined;
     throw error;
@@ -56,17 +56,17 @@ function useStatePair(key: string, loadStates: (signal: AbortSignal) => Promise<
   const [pair, setPair] = useState<StatePair | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     setPair(undefined);
     setError(undefined);
-    Promise.all(loadStates(unmounted.signal)).then(
+    Promise.all(loadStates(abortController.signal)).then(
       ([before, after]) => setPair({ before, after }),
       (failure: unknown) => {
-        if (!unmounted.signal.aborted)
+        if (!abortController.signal.aborted)
           setError(failure instanceof Error ? failure : new Error(String(failure)));
       },
     );
-    return () => unmounted.abort();
+    return () => abortController.abort();
   }, [key]);
   return { pair, error };
 }
@@ -74,14 +74,14 @@ function useStatePair(key: string, loadStates: (signal: AbortSignal) => Promise<
 /** Shows the difference between a revision and the previous one, or the whole object at that revision. */
 export function ChangeDetail({ change }: { readonly change: Change }) {
   const { revision, previous: previousRevision, type, kind, namespace, name, user, verb, subresource, timeMs } = change;
-  const [whole, setWhole] = useState(false);
+  const [showsWholeObject, setShowsWholeObject] = useState(false);
   const { pair, error } = useStatePair(`${changeKey(change)} ${revision}`, (signal) => [
-    stateAt(
+    loadStateAt(
       change,
       { revision: previousRevision ?? (type === 'created' ? 0 : revision - 1), isExact: previousRevision !== undefined },
       signal,
     ),
-    stateAt(change, { revision, isExact: true }, signal),
+    loadStateAt(change, { revision, isExact: true }, signal),
   ]);
   return (
     <section class="o-detail" aria-label={`Revision ${revision}`}>
@@ -99,15 +99,15 @@ export function ChangeDetail({ change }: { readonly change: Change }) {
             </span>
           </span>
           <span class="muted number">
-            {formatDateTime(timeMs, clusterNowMs())}, <Age since={timeMs} /> ago
+            {formatDateTime(timeMs, clusterNowMs())}, <Age sinceMs={timeMs} /> ago
           </span>
           <TraceLink change={change} />
           <span class="spacer" />
           <fieldset class="segments" aria-label="What is shown">
-            <button type="button" aria-pressed={!whole} onClick={() => setWhole(false)}>
+            <button type="button" aria-pressed={!showsWholeObject} onClick={() => setShowsWholeObject(false)}>
               Difference
             </button>
-            <button type="button" aria-pressed={whole} onClick={() => setWhole(true)}>
+            <button type="button" aria-pressed={showsWholeObject} onClick={() => setShowsWholeObject(true)}>
               Whole object
             </button>
           </fieldset>
@@ -120,7 +120,7 @@ export function ChangeDetail({ change }: { readonly change: Change }) {
           These keys changed, but their values are not stored: {change.changedKeys.join(', ')}
         </p>
       ) : null}
-      {pair === undefined ? null : <StateDiff pair={pair} whole={whole} />}
+      {pair === undefined ? null : <StateDiff pair={pair} showsWholeObject={showsWholeObject} />}
     </section>
   );
 }
@@ -131,8 +131,8 @@ const typeTones: Readonly<Record<Change['type'], string>> = {
   deleted: 'badge-bad',
 };
 
-function StateDiff({ pair: { before, after }, whole }: { readonly pair: StatePair; readonly whole: boolean }) {
-  if (!whole && before !== undefined && after !== undefined)
+function StateDiff({ pair: { before, after }, showsWholeObject }: { readonly pair: StatePair; readonly showsWholeObject: boolean }) {
+  if (!showsWholeObject && before !== undefined && after !== undefined)
     return <DiffText before={formatObjectYaml(before.object, false)} after={formatObjectYaml(after.object, false)} />;
   const shownObject = after?.object ?? before?.object;
   return (
@@ -164,19 +164,19 @@ export function RevisionComparison(props: {
   const [error, setError] = useState<Error | undefined>(undefined);
   const [selectedKey, setSelectedKey] = useState('');
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     const body = { ...props.scope, untilMs: undefined, from: firstRevision, to: lastRevision };
-    queryHistory<DifferenceList>('differences', body, unmounted.signal).then(
+    queryHistory<DifferenceList>('differences', body, abortController.signal).then(
       ({ differences }) => {
         setChangedObjects(differences);
         setError(undefined);
       },
       (failure: unknown) => {
-        if (!unmounted.signal.aborted)
+        if (!abortController.signal.aborted)
           setError(failure instanceof Error ? failure : new Error(String(failure)));
       },
     );
-    return () => unmounted.abort();
+    return () => abortController.abort();
   }, [firstRevision, lastRevision]);
   if (error !== undefined) return <ErrorNotice error={error} subject="The difference" />;
   if (changedObjects === undefined) return <Spinner subject="two states of the cluster" />;
@@ -222,10 +222,10 @@ function ObjectComparison(props: {
   const { difference, firstRevision, lastRevision } = props;
   const { pair, error } = useStatePair(`${firstRevision} ${lastRevision}`, (signal) =>
     [difference.type === 'created' ? 0 : firstRevision, lastRevision].map((revision) =>
-      stateAt(difference, { revision, isExact: false }, signal),
+      loadStateAt(difference, { revision, isExact: false }, signal),
     ),
   );
   if (error !== undefined) return <ErrorNotice error={error} subject="The object" />;
   if (pair === undefined) return <Spinner subject="the object" />;
-  return <StateDiff pair={pair} whole={false} />;
+  return <StateDiff pair={pair} showsWholeObject={false} />;
 }

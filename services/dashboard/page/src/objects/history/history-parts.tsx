@@ -102,7 +102,7 @@ function Histogram({
 }) {
   const bars = useMemo(() => buildBars(changes, barCount), [changes]);
   const highestCount = Math.max(...bars.map(({ created, updated, deleted }) => created + updated + deleted));
-  const timeOf = (index: number) => formatDateTime(changes.at(index)?.timeMs ?? 0, clusterNowMs()).slice(0, -4);
+  const formatTimeAt = (index: number) => formatDateTime(changes.at(index)?.timeMs ?? 0, clusterNowMs()).slice(0, -4);
   return (
     <figure>
       <svg
@@ -120,18 +120,18 @@ function Histogram({
         ))}
       </svg>
       <figcaption class="o-strip-axis muted number">
-        <span>{timeOf(0)}</span>
+        <span>{formatTimeAt(0)}</span>
         <span>up to {pluralize(highestCount, 'change')} per bar</span>
-        <span>{timeOf(-1)}</span>
+        <span>{formatTimeAt(-1)}</span>
       </figcaption>
     </figure>
   );
 }
 
 function describeChange({ kind, namespace, name, type, user, subresource }: Change): string {
-  const where = namespace === '' ? name : `${namespace}/${name}`;
+  const qualifiedName = namespace === '' ? name : `${namespace}/${name}`;
   const subresourceSuffix = subresource === '' ? '' : ` (${subresource})`;
-  return `${kind} ${where} ${type}${subresourceSuffix} by ${user}`;
+  return `${kind} ${qualifiedName} ${type}${subresourceSuffix} by ${user}`;
 }
 
 /** Lists the changes around the selected one, latest first. */
@@ -142,7 +142,7 @@ export function ChangeTable(props: {
 }) {
   const { changes, index, onMove } = props;
   const selectedRow = useRef<HTMLTableRowElement>(null);
-  const [expandedGroup, setExpanded] = useState('');
+  const [expandedGroup, setExpandedGroup] = useState('');
   useEffect(() => selectedRow.current?.scrollIntoView({ block: 'nearest' }), [index]);
   const isOneObject = new Set(changes.map(changeKey)).size === 1;
   const allRows = buildChangeRows(changes, index, (group) => isOneObject || group === expandedGroup);
@@ -190,7 +190,7 @@ export function ChangeTable(props: {
                     type="button"
                     class="badge number o-repeats"
                     aria-expanded={group === expandedGroup}
-                    onClick={() => setExpanded(group === expandedGroup ? '' : group)}
+                    onClick={() => setExpandedGroup(group === expandedGroup ? '' : group)}
                   >
                     {group === expandedGroup ? '▾' : '▸'} {count} times
                   </button>

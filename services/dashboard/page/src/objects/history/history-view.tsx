@@ -118,9 +118,9 @@ function ChangeBrowser({ scope }: { readonly scope: ChangeQuery }) {
         </Notice>
       </>
     );
-  const selectChange = (to: number) => {
-    const revision = changes[to]?.revision;
-    setQuery({ at: to === changes.length - 1 || revision === undefined ? '' : String(revision) });
+  const selectChange = (targetIndex: number) => {
+    const revision = changes[targetIndex]?.revision;
+    setQuery({ at: targetIndex === changes.length - 1 || revision === undefined ? '' : String(revision) });
   };
   return (
     <>

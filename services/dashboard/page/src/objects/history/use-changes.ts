@@ -16,14 +16,14 @@ export function useChanges(query: ChangeQuery) {
   const [page, setPage] = useState<ChangeList | undefined>(undefined);
   const [error, setError] = useState<Error | undefined>(undefined);
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     let loadedPage: ChangeList | undefined;
     const refresh = async () => {
       try {
         const response = await queryHistory<ChangeList>(
           'changes',
           { ...query, after: loadedPage?.position },
-          unmounted.signal,
+          abortController.signal,
         );
         const mergedChanges = mergeChanges(loadedPage?.changes ?? [], response.changes, Number.POSITIVE_INFINITY);
         const omittedCount = (loadedPage?.more ?? 0) + response.more + Math.max(0, mergedChanges.length - changesMax);
@@ -31,14 +31,14 @@ export function useChanges(query: ChangeQuery) {
         setPage(loadedPage);
         setError(undefined);
       } catch (failure) {
-        if (unmounted.signal.aborted) return;
+        if (abortController.signal.aborted) return;
         setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
     };
-    const stop = poll(refresh, refreshMs);
+    const stopPolling = poll(refresh, refreshMs);
     return () => {
-      unmounted.abort();
-      stop();
+      abortController.abort();
+      stopPolling();
     };
   }, []);
   return { page, error };

@@ -8,7 +8,7 @@ export class Collection<Item extends { readonly key: string }> {
   #items = new Map<string, Item>();
   #overflowKeys = new Set<string>();
   #version = 0;
-  #sorted: { readonly version: number; readonly items: readonly Item[] } | undefined;
+  #sortedCache: { readonly version: number; readonly items: readonly Item[] } | undefined;
 
   constructor(itemsMax: number) {
     this.#itemsMax = itemsMax;
@@ -51,11 +51,11 @@ export class Collection<Item extends { readonly key: string }> {
 
   /** Sorted by key. Returns the same array until something changes. */
   items(): readonly Item[] {
-    if (this.#sorted?.version !== this.#version) {
+    if (this.#sortedCache?.version !== this.#version) {
       const items = [...this.#items.values()].sort((a, b) => (a.key < b.key ? -1 : 1));
-      this.#sorted = { version: this.#version, items };
+      this.#sortedCache = { version: this.#version, items };
     }
-    return this.#sorted.items;
+    return this.#sortedCache.items;
   }
 
   #storeOrCount(item: Item): void {

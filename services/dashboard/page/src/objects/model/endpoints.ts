@@ -26,7 +26,7 @@ export function endpointRows({ metadata, endpoints, ports }: EndpointSlice): End
 }
 
 /** Returns sentences about the address, the ports and the selector of a Service. */
-export function serviceFacts({ spec = {} }: Service): string[] {
+export function describeService({ spec = {} }: Service): string[] {
   const { type, clusterIP, externalName, ports = [], selector = {} } = spec;
   if (type === 'ExternalName') return [`A DNS alias for ${externalName}.`];
   const labels = Object.entries(selector).map(([name, value]) => `${name}=${value}`);

@@ -5,7 +5,7 @@ import { yamlText } from '@kubelab/api/yaml-text';
 import { sortChanges } from '@kubelab/history/change-order';
 import type { Change, ObjectLocation } from '@kubelab/history/changes';
 import { clockText } from '../../model/format.js';
-import { wordsOf } from './table.js';
+import { splitWords } from './table.js';
 
 /** Adds the changes of a poll to earlier ones, without duplicates and in order. Keeps the newest `max`. */
 export function mergeChanges(existingChanges: readonly Change[], newChanges: readonly Change[], changesMax: number): Change[] {
@@ -48,7 +48,7 @@ export function authorOf({ manager, user }: Change): string {
 
 /** Returns the changes whose kind, namespace, name, type or author contain every word of the search. */
 export function searchChanges(changes: readonly Change[], search: string): Change[] {
-  const words = wordsOf(search);
+  const words = splitWords(search);
   return changes.filter(({ kind, namespace, name, type, user, manager }) => {
     const text = `${kind}/${name} ${namespace}/${name} ${type} ${user} ${manager}`.toLowerCase();
     return words.every((word) => text.includes(word));
@@ -70,7 +70,7 @@ export interface ChangeRow {
  */
 export function buildChangeRows(
   changes: readonly Change[],
-  selected: number,
+  selectedIndex: number,
   isExpanded: (group: string) => boolean,
 ): ChangeRow[] {
   const newestRowByGroup = new Map<string, { count: number }>();
@@ -81,7 +81,7 @@ export function buildChangeRows(
     const newestRow = newestRowByGroup.get(group);
     if (newestRow === undefined) newestRowByGroup.set(group, row);
     else newestRow.count += 1;
-    if (newestRow === undefined || index === selected || isExpanded(group)) rows.push(row);
+    if (newestRow === undefined || index === selectedIndex || isExpanded(group)) rows.push(row);
   }
   return rows;
 }

@@ -23,11 +23,11 @@ export function parseDiscovery(document: unknown): Kind[] {
   if (!isObject(document)) return [];
   return asObjects(document.items).flatMap((group) => {
     const metadata = isObject(group.metadata) ? group.metadata : {};
-    const name = textOf(metadata.name);
+    const name = asString(metadata.name);
     const seenResources = new Set<string>();
     return asObjects(group.versions).flatMap((version) =>
       asObjects(version.resources).flatMap((resource) => {
-        const kind = parseKind(name, textOf(version.version), resource);
+        const kind = parseKind(name, asString(version.version), resource);
         // The versions of a group are in the server's order of preference.
         if (kind === undefined || seenResources.has(kind.resource)) return [];
         seenResources.add(kind.resource);
@@ -39,19 +39,19 @@ export function parseDiscovery(document: unknown): Kind[] {
 
 function parseKind(group: string, version: string, resource: Record<string, unknown>): Kind | undefined {
   const responseKind = isObject(resource.responseKind) ? resource.responseKind : {};
-  const kind = textOf(responseKind.kind);
+  const kind = asString(responseKind.kind);
   const verbs = asStrings(resource.verbs);
   if (kind === '' || !verbs.includes('list') || !verbs.includes('get')) return undefined;
   return {
     group,
     version,
     kind,
-    resource: textOf(resource.resource),
+    resource: asString(resource.resource),
     namespaced: resource.scope === 'Namespaced',
     verbs,
     shortNames: asStrings(resource.shortNames),
     categories: asStrings(resource.categories),
-    subresources: asObjects(resource.subresources).map((entry) => textOf(entry.subresource)),
+    subresources: asObjects(resource.subresources).map((entry) => asString(entry.subresource)),
   };
 }
 
@@ -155,6 +155,6 @@ function asStrings(value: unknown): string[] {
     : [];
 }
 
-function textOf(value: unknown): string {
+function asString(value: unknown): string {
   return typeof value === 'string' ? value : '';
 }

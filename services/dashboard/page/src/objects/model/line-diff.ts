@@ -21,9 +21,9 @@ export function diffLines(before: string, after: string): DiffLine[] {
   const b = linesOf(after);
   let commonPrefix = 0;
   while (commonPrefix < a.length && commonPrefix < b.length && a[commonPrefix] === b[commonPrefix]) commonPrefix += 1;
-  let tail = 0;
-  while (tail < a.length - commonPrefix && tail < b.length - commonPrefix && a.at(-1 - tail) === b.at(-1 - tail)) tail += 1;
-  const middleEdits = findShortestEdit(a.slice(commonPrefix, a.length - tail), b.slice(commonPrefix, b.length - tail));
+  let commonSuffix = 0;
+  while (commonSuffix < a.length - commonPrefix && commonSuffix < b.length - commonPrefix && a.at(-1 - commonSuffix) === b.at(-1 - commonSuffix)) commonSuffix += 1;
+  const middleEdits = findShortestEdit(a.slice(commonPrefix, a.length - commonSuffix), b.slice(commonPrefix, b.length - commonSuffix));
   const lines: DiffLine[] = [];
   let indexA = 0;
   let indexB = 0;
@@ -37,7 +37,7 @@ export function diffLines(before: string, after: string): DiffLine[] {
   };
   for (let line = 0; line < commonPrefix; line += 1) appendLine('same');
   for (const kind of middleEdits) appendLine(kind);
-  for (let line = 0; line < tail; line += 1) appendLine('same');
+  for (let line = 0; line < commonSuffix; line += 1) appendLine('same');
   return lines;
 }
 

@@ -80,24 +80,24 @@ export class LogLines {
    * Splits a long line and adds all pieces but the last, which it returns. Each
    * piece begins with the line's time.
    */
-  #splitLongLine(to: LogLine[], line: string): string {
+  #splitLongLine(output: LogLine[], line: string): string {
     const pieceLength = textOffset(line) + lineCharactersMax;
     let remainder = line;
     while (remainder.length > pieceLength) {
       // A character beyond U+FFFF is a surrogate pair, which must not be split.
       const end = (remainder.codePointAt(pieceLength - 1) ?? 0) > 0xffff ? pieceLength - 1 : pieceLength;
-      this.#add(to, remainder.slice(0, end));
+      this.#add(output, remainder.slice(0, end));
       remainder = `${line.slice(0, textOffset(line))}${remainder.slice(end)}`;
     }
     return remainder;
   }
 
-  #add(to: LogLine[], line: string): void {
+  #add(output: LogLine[], line: string): void {
     const time = line.slice(0, textOffset(line)).trimEnd();
     if (this.#consumeRepeat(time)) return;
     this.#latestTimestamp = { time, lines: time === this.#latestTimestamp.time ? this.#latestTimestamp.lines + 1 : 1 };
     this.#totalCount += 1;
-    to.push({
+    output.push({
       number: this.#totalCount,
       text: stripAnsiCodes(this.#showTimes ? line : line.slice(textOffset(line))),
     });

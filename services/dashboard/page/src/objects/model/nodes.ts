@@ -92,7 +92,7 @@ export interface NodeLoad {
 export function computeNodeLoads(
   nodes: readonly NodeCard[],
   pods: readonly PodCell[],
-  used: ReadonlyMap<string, Amounts>,
+  usageByNode: ReadonlyMap<string, Amounts>,
 ): NodeLoad[] {
   const podsByNode = new Map<string, PodCell[]>();
   for (const pod of pods) {
@@ -109,7 +109,7 @@ export function computeNodeLoads(
       pods: nodePods,
       requests: activePods.reduce((sum, pod) => addAmounts(sum, pod.requests), zeroAmounts),
       limits: activePods.reduce((sum, pod) => addAmounts(sum, pod.limits), zeroAmounts),
-      used: used.get(node.name),
+      used: usageByNode.get(node.name),
     };
   });
 }
@@ -118,13 +118,13 @@ export function computeNodeLoads(
  * The requested and used fractions of a node's allocatable CPU or memory, capped at 1. `isOvercommitted` is true if the
  * requests exceed the allocatable amount.
  */
-export interface Share {
+export interface UsageFractions {
   readonly requested: number;
   readonly used: number | undefined;
   readonly isOvercommitted: boolean;
 }
 
-export function shareOf(requested: number, used: number | undefined, allocatable: number): Share {
+export function usageFractions(requested: number, used: number | undefined, allocatable: number): UsageFractions {
   if (allocatable <= 0)
     return { requested: 0, used: used === undefined ? undefined : 0, isOvercommitted: requested > 0 };
   return {

@@ -43,7 +43,7 @@ export function buildOwnerTrees(allObjects: readonly OwnedObject[], subject: Own
       if (dependents === undefined) dependentsByOwner.set(uid, [object]);
       else dependents.push(object);
     }
-  const withDependents = (object: OwnedObject, visitedUids: ReadonlySet<string>): TreeNode => ({
+  const buildSubtree = (object: OwnedObject, visitedUids: ReadonlySet<string>): TreeNode => ({
     object,
     isMissing: false,
     isSubject: object.uid === subject.uid,
@@ -53,9 +53,9 @@ export function buildOwnerTrees(allObjects: readonly OwnedObject[], subject: Own
         : (dependentsByOwner.get(object.uid) ?? [])
             .filter((child) => !visitedUids.has(child.uid))
             .sort(byKindAndName)
-            .map((child) => withDependents(child, new Set([...visitedUids, child.uid]))),
+            .map((child) => buildSubtree(child, new Set([...visitedUids, child.uid]))),
   });
-  const withOwners = (node: TreeNode, visitedUids: ReadonlySet<string>): TreeNode[] => {
+  const attachOwners = (node: TreeNode, visitedUids: ReadonlySet<string>): TreeNode[] => {
     const { owners } = node.object;
     if (owners.length === 0 || visitedUids.size >= depthMax) return [node];
     return owners.flatMap((owner) => {
@@ -63,10 +63,10 @@ export function buildOwnerTrees(allObjects: readonly OwnedObject[], subject: Own
       const ownerObject = byUid.get(owner.uid);
       const object = ownerObject ?? { ...owner, namespace: node.object.namespace, owners: [] };
       const parent: TreeNode = { object, isMissing: ownerObject === undefined, isSubject: false, children: [node] };
-      return withOwners(parent, new Set([...visitedUids, owner.uid]));
+      return attachOwners(parent, new Set([...visitedUids, owner.uid]));
     });
   };
-  return withOwners(withDependents(subject, new Set([subject.uid])), new Set([subject.uid]));
+  return attachOwners(buildSubtree(subject, new Set([subject.uid])), new Set([subject.uid]));
 }
 
 function byKindAndName(a: OwnedObject, b: OwnedObject): number {

@@ -37,7 +37,7 @@ export function diagnosePod(pod: Pod, events: readonly PodEvent[]): Finding[] {
     ...containers.flatMap(containerFindings),
     ...(hasProblem ? probeFindings(events, isReady) : []),
   ];
-  if (!findings.some(({ tone }) => tone === 'bad')) findings.push(summaryOf(pod, events));
+  if (!findings.some(({ tone }) => tone === 'bad')) findings.push(summarizePod(pod, events));
   const severityOrder = ['bad', 'warn', 'good'];
   return findings.sort((a, b) => severityOrder.indexOf(a.tone) - severityOrder.indexOf(b.tone));
 }
@@ -60,9 +60,9 @@ function conditionOf({ status }: Pod, type: string) {
 function podFindings(pod: Pod): Finding[] {
   const { reason = '', message = '' } = pod.status ?? {};
   const findings: Finding[] = reason === '' ? [] : [{ tone: 'bad', title: reason, text: message }];
-  const scheduled = conditionOf(pod, 'PodScheduled');
-  if (scheduled?.status === 'False')
-    findings.push({ tone: 'bad', title: scheduled.reason ?? 'Unschedulable', text: scheduled.message ?? '' });
+  const scheduledCondition = conditionOf(pod, 'PodScheduled');
+  if (scheduledCondition?.status === 'False')
+    findings.push({ tone: 'bad', title: scheduledCondition.reason ?? 'Unschedulable', text: scheduledCondition.message ?? '' });
   const disruption = conditionOf(pod, 'DisruptionTarget');
   if (disruption?.status === 'True')
     findings.push({ tone: 'bad', title: disruption.reason ?? 'Disrupted', text: disruption.message ?? '' });
@@ -100,7 +100,7 @@ function probeFindings(events: readonly PodEvent[], isReady: boolean): Finding[]
 }
 
 /** Describes a pod whose status names no failure. */
-function summaryOf(pod: Pod, events: readonly PodEvent[]): Finding {
+function summarizePod(pod: Pod, events: readonly PodEvent[]): Finding {
   const node = pod.spec?.nodeName ?? '';
   if (pod.status?.phase === 'Succeeded')
     return { tone: 'good', title: 'Completed', text: 'All containers exited with code 0.' };

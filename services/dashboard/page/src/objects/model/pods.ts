@@ -94,7 +94,7 @@ export const toneLabels: Readonly<Record<PodTone, string>> = {
   deleting: 'Terminating',
 };
 
-export const tones: readonly PodTone[] = ['ready', 'starting', 'pending', 'failed', 'done', 'deleting'];
+export const podTones: readonly PodTone[] = ['ready', 'starting', 'pending', 'failed', 'done', 'deleting'];
 
 /**
  * Returns the resources of a pod as the scheduler counts them (KEP-753): the sum of containers and
@@ -106,16 +106,16 @@ export function podAmounts({ spec }: Pod, field: 'requests' | 'limits'): Amounts
     cpu: quantityValue(resources?.[field]?.cpu),
     memoryBytes: quantityValue(resources?.[field]?.memory),
   });
-  let sidecars = zeroAmounts;
+  let sidecarTotal = zeroAmounts;
   let initPeak = zeroAmounts;
   for (const { resources, restartPolicy } of spec?.initContainers ?? []) {
     const containerAmounts = parseAmounts(resources);
-    if (restartPolicy === 'Always') sidecars = addAmounts(sidecars, containerAmounts);
-    initPeak = maxAmounts(initPeak, restartPolicy === 'Always' ? sidecars : addAmounts(sidecars, containerAmounts));
+    if (restartPolicy === 'Always') sidecarTotal = addAmounts(sidecarTotal, containerAmounts);
+    initPeak = maxAmounts(initPeak, restartPolicy === 'Always' ? sidecarTotal : addAmounts(sidecarTotal, containerAmounts));
   }
   const runningTotal = (spec?.containers ?? []).reduce(
     (sum, { resources }) => addAmounts(sum, parseAmounts(resources)),
-    sidecars,
+    sidecarTotal,
   );
   const overhead = {
     cpu: quantityValue(spec?.overhead?.cpu),

@@ -149,7 +149,7 @@ export function matchesWords(row: Row, words: readonly string[]): boolean {
   return words.every((word) => rowText.includes(word));
 }
 
-export function wordsOf(filter: string): string[] {
+export function splitWords(filter: string): string[] {
   return filter
     .toLowerCase()
     .split(/\s+/)

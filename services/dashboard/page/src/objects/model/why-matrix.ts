@@ -43,7 +43,7 @@ export function isDecision(value: unknown): value is Decision {
 }
 
 export type MatrixCell =
-  | { readonly kind: 'score'; readonly score: number; readonly weighted: number }
+  | { readonly kind: 'score'; readonly score: number; readonly weightedScore: number }
   | { readonly kind: 'refused'; readonly reasons: readonly string[] }
   /** The filter did not reject the node, or the plugin does not score. */
   | { readonly kind: 'none' };
@@ -82,27 +82,27 @@ export interface Matrix {
  * rejected node has the reason in the plugin's column, a feasible one has the scores.
  */
 export function buildDecisionMatrix(decision: Decision): Matrix {
-  const scorers = decision.scores[0]?.plugins ?? [];
+  const scorePlugins = decision.scores[0]?.plugins ?? [];
   const rejectingPlugins = [...new Set(decision.refused.map(({ plugin }) => plugin))];
   const columns: MatrixColumn[] = [
     ...rejectingPlugins
-      .filter((plugin) => !scorers.some(({ name }) => name === plugin))
+      .filter((plugin) => !scorePlugins.some(({ name }) => name === plugin))
       .map((plugin) => ({ plugin, weight: undefined })),
-    ...scorers.map(({ name, weight }) => ({ plugin: name, weight })),
+    ...scorePlugins.map(({ name, weight }) => ({ plugin: name, weight })),
   ];
-  const scored = decision.scores.map(({ node, total, plugins }) => ({
+  const scoredRows = decision.scores.map(({ node, total, plugins }) => ({
     ...selectionFlags(decision, node),
     node,
     total,
     cells: columns.map(({ plugin }): MatrixCell => {
       const pluginResult = plugins.find(({ name }) => name === plugin);
       if (pluginResult === undefined) return { kind: 'none' };
-      return { kind: 'score', score: pluginResult.score, weighted: pluginResult.score * pluginResult.weight };
+      return { kind: 'score', score: pluginResult.score, weightedScore: pluginResult.score * pluginResult.weight };
     }),
   }));
   // If only one node is feasible, it is chosen without scores.
   const isScored = decision.scores.some(({ node }) => node === decision.node);
-  const unscored: MatrixRow[] =
+  const unscoredRows: MatrixRow[] =
     decision.node === undefined || isScored
       ? []
       : [
@@ -127,7 +127,7 @@ export function buildDecisionMatrix(decision: Decision): Matrix {
   const unnamedRejections = decision.refused
     .filter(({ more: unnamedCount }) => unnamedCount > 0)
     .map(({ plugin, reasons, more: unnamedCount }) => ({ plugin, reasons, nodes: unnamedCount }));
-  return { columns, rows: [...unscored, ...scored, ...rejectedRows], unnamedRejections };
+  return { columns, rows: [...unscoredRows, ...scoredRows, ...rejectedRows], unnamedRejections };
 }
 
 function selectionFlags({ node: chosenNode, nominatedNode }: Decision, node: string) {

@@ -88,7 +88,7 @@ export function imagesOf(template: PodTemplateSpec | undefined): string[] {
 export function deploymentWorkload(deployment: Deployment): Workload {
   const { spec, status } = deployment;
   const conditions = status?.conditions ?? [];
-  const stalled = conditions.find(
+  const deadlineExceeded = conditions.find(
     ({ type, reason }) => type === 'Progressing' && reason === 'ProgressDeadlineExceeded',
   );
   const replicaFailure = conditions.find(({ type, status: conditionStatus }) => type === 'ReplicaFailure' && conditionStatus === 'True');
@@ -101,7 +101,7 @@ export function deploymentWorkload(deployment: Deployment): Workload {
       total: status?.replicas,
     }),
     paused: spec?.paused === true,
-    trouble: replicaFailure?.message ?? stalled?.message ?? '',
+    trouble: replicaFailure?.message ?? deadlineExceeded?.message ?? '',
   };
 }
 
@@ -188,8 +188,8 @@ export function progressOf(workload: Workload): Progress {
     return makeProgress('progressing', updated, `${updated} of ${podsToUpdate} pods have the new template`);
   if (kind === 'Deployment' && total > updated)
     return makeProgress('progressing', available, oldPodsText(total - updated));
-  const up = kind === 'StatefulSet' ? ready : available;
-  if (up < desired) return makeProgress('progressing', up, `${up} of ${desired} new pods are available`);
+  const healthyPods = kind === 'StatefulSet' ? ready : available;
+  if (healthyPods < desired) return makeProgress('progressing', healthyPods, `${healthyPods} of ${desired} new pods are available`);
   if (desired === 0) return makeProgress('complete', 0, 'Scaled to 0');
   return makeProgress('complete', desired, `${desired} of ${desired} pods are up to date and available`);
 }

@@ -3,26 +3,26 @@ import type { EndpointSlice, Service } from '@kubelab/api';
 import { lastHop } from '@kubelab/telemetry/connections';
 import { connections } from '../../live/connections.js';
 import { useObjects } from '../cluster-feeds.js';
-import { endpointRows, serviceFacts } from '../model/endpoints.js';
+import { endpointRows, describeService } from '../model/endpoints.js';
 import { podLink } from '../places.js';
 
 const rowsMax = 200;
-const tones = { ready: 'good', 'not ready': 'bad', 'no port': 'bad', terminating: 'warn' };
+const toneByState = { ready: 'good', 'not ready': 'bad', 'no port': 'bad', terminating: 'warn' };
 
 /** The endpoints of a Service, with their state and their share of the latest connections. */
 export function EndpointsTab({ namespace, name }: { readonly namespace: string; readonly name: string }) {
-  const scope = `namespaces/${encodeURIComponent(namespace)}`;
+  const namespacePath = `namespaces/${encodeURIComponent(namespace)}`;
   const services = useObjects(
-    { path: `/api/v1/${scope}/services`, fieldSelector: `metadata.name=${name}` },
+    { path: `/api/v1/${namespacePath}/services`, fieldSelector: `metadata.name=${name}` },
     (service: Service) => ({
       key: name,
-      facts: serviceFacts(service),
+      facts: describeService(service),
       isAlias: service.spec?.type === 'ExternalName',
     }),
   );
   const slices = useObjects(
     {
-      path: `/apis/discovery.k8s.io/v1/${scope}/endpointslices`,
+      path: `/apis/discovery.k8s.io/v1/${namespacePath}/endpointslices`,
       labelSelector: `kubernetes.io/service-name=${name}`,
     },
     (slice: EndpointSlice) => ({ key: slice.metadata.name, rows: endpointRows(slice) }),
@@ -57,7 +57,7 @@ export function EndpointsTab({ namespace, name }: { readonly namespace: string; 
           .map(({ address, name: endpointName = address, isPod, node, state }) => (
             <li key={`${endpointName} ${address}`}>
               {isPod ? <a href={podLink(namespace, endpointName)}>{endpointName}</a> : <span>{endpointName}</span>}
-              <span class={`badge badge-${tones[state]}`}>{state}</span>
+              <span class={`badge badge-${toneByState[state]}`}>{state}</span>
               <span class="muted">
                 {address}
                 {node === undefined ? '' : ` on ${node}`}

@@ -84,7 +84,7 @@ export function EventsTable({ lines }: { readonly lines: readonly EventLine[] })
       <tbody>
         {lines.map((line) => (
           <tr key={line.key}>
-            <td class="number o-nowrap">{Number.isNaN(line.lastMs) ? null : <Age since={line.lastMs} />}</td>
+            <td class="number o-nowrap">{Number.isNaN(line.lastMs) ? null : <Age sinceMs={line.lastMs} />}</td>
             <td>
               <span class={`badge ${line.type === 'Normal' ? '' : 'badge-warn'}`}>{line.type}</span>
             </td>
@@ -106,25 +106,25 @@ export function EventsTable({ lines }: { readonly lines: readonly EventLine[] })
  * an Event may have expired.
  */
 function useRecordedEvents(uid: string, namespace: unknown, liveCount: number) {
-  const [recordedEvents, setRecorded] = useState<{ lines: readonly EventLine[]; note: string }>({
+  const [recordedEvents, setRecordedEvents] = useState<{ lines: readonly EventLine[]; note: string }>({
     lines: [],
     note: '',
   });
   useEffect(() => {
-    const unmounted = new AbortController();
-    queryHistory<EventList>('events', { uid, namespace }, unmounted.signal).then(
+    const abortController = new AbortController();
+    queryHistory<EventList>('events', { uid, namespace }, abortController.signal).then(
       ({ events, hasOlder }) =>
-        setRecorded({
+        setRecordedEvents({
           lines: events.map(({ event }) => toEventLine(event)),
           note: hasOlder ? 'Older Events are not shown.' : '',
         }),
       (failure: unknown) => {
         const reason = messageOf(failure);
-        if (!unmounted.signal.aborted)
-          setRecorded({ lines: [], note: `Events older than an hour are missing: ${reason}` });
+        if (!abortController.signal.aborted)
+          setRecordedEvents({ lines: [], note: `Events older than an hour are missing: ${reason}` });
       },
     );
-    return () => unmounted.abort();
+    return () => abortController.abort();
   }, [uid, liveCount]);
   return recordedEvents;
 }

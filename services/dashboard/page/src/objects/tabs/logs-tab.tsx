@@ -33,7 +33,7 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
   const { log, error, state } = useLog(pod, { container, previous, follow: follow && !previous, timestamps });
   const lines = log.lines();
   const matchingLines = useMemo(() => findLines(lines, search), [lines, search]);
-  const [selectedMatch, setHit] = useState(0);
+  const [selectedMatch, setSelectedMatch] = useState(0);
   const matchIndex = Math.min(selectedMatch, Math.max(0, matchingLines.length - 1));
   return (
     <div class="o-logs">
@@ -59,11 +59,11 @@ export function LogsTab({ pod }: { readonly pod: JsonObject }) {
             value={search}
             onInput={(event) => {
               setSearch(event.currentTarget.value);
-              setHit(0);
+              setSelectedMatch(0);
             }}
             onKeyDown={(event) => {
               if (event.key !== 'Enter' || matchingLines.length === 0) return;
-              setHit((matchIndex + (event.shiftKey ? matchingLines.length - 1 : 1)) % matchingLines.length);
+              setSelectedMatch((matchIndex + (event.shiftKey ? matchingLines.length - 1 : 1)) % matchingLines.length);
             }}
           />
         </label>
@@ -127,10 +127,10 @@ function useLog(pod: JsonObject, options: LogOptions) {
   const metadata = isObject(pod.metadata) ? pod.metadata : {};
   const path = `/api/v1/namespaces/${String(metadata.namespace)}/pods/${String(metadata.name)}/log`;
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     let cancelReconnect = () => {};
     const rerender = () => {
-      if (!unmounted.signal.aborted) setVersion((version) => version + 1);
+      if (!abortController.signal.aborted) setVersion((version) => version + 1);
     };
     const scheduleDraw = () => scheduleRender(rerender);
     const lines = new LogLines(linesMax, options.timestamps);
@@ -138,13 +138,13 @@ function useLog(pod: JsonObject, options: LogOptions) {
       const { container, previous, follow } = options;
       const query = { container, previous, follow, timestamps: true, ...lines.nextQuery };
       try {
-        const response = await request(path, { query, accept: '*/*', signal: unmounted.signal });
+        const response = await request(path, { query, accept: '*/*', signal: abortController.signal });
         setError(undefined);
         setState('open');
         await readInto(response, lines, scheduleDraw);
         setState('over');
       } catch (failure) {
-        if (unmounted.signal.aborted) return;
+        if (abortController.signal.aborted) return;
         if (lines.lines().length === 0)
           setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
@@ -155,7 +155,7 @@ function useLog(pod: JsonObject, options: LogOptions) {
     setError(undefined);
     if (options.container !== '') void streamLog();
     return () => {
-      unmounted.abort();
+      abortController.abort();
       cancelReconnect();
     };
   }, [path, options.container, options.previous, options.follow, options.timestamps]);
@@ -187,7 +187,7 @@ function Lines(props: {
   const { log, search, currentMatchLine } = props;
   const listRef = useRef<HTMLDivElement>(null);
   const atEnd = useRef(true);
-  const [view, setView] = useState({ top: 0, height: 500 });
+  const [viewport, setViewport] = useState({ top: 0, height: 500 });
   const lines = log.lines();
   useLayoutEffect(() => {
     const element = listRef.current;
@@ -195,8 +195,8 @@ function Lines(props: {
     if (currentMatchLine !== undefined) element.scrollTop = currentMatchLine * linePixels - element.clientHeight / 2;
     else if (atEnd.current) element.scrollTop = element.scrollHeight;
   }, [lines, currentMatchLine]);
-  const firstIndex = Math.max(0, Math.floor(view.top / linePixels) - overscanRows);
-  const endIndex = Math.min(lines.length, Math.ceil((view.top + view.height) / linePixels) + overscanRows);
+  const firstIndex = Math.max(0, Math.floor(viewport.top / linePixels) - overscanRows);
+  const endIndex = Math.min(lines.length, Math.ceil((viewport.top + viewport.height) / linePixels) + overscanRows);
   return (
     <div
       class="o-log mono"
@@ -207,7 +207,7 @@ function Lines(props: {
       ref={listRef}
       onScroll={({ currentTarget: { scrollTop, clientHeight, scrollHeight } }) => {
         atEnd.current = scrollTop + clientHeight >= scrollHeight - linePixels;
-        setView({ top: scrollTop, height: clientHeight });
+        setViewport({ top: scrollTop, height: clientHeight });
       }}
     >
       <div class="o-log-all" style={{ height: `${lines.length * linePixels}px` }}>

@@ -104,22 +104,22 @@ function Containers({ containers }: { readonly containers: readonly ContainerSta
 function LogTail({ path, container }: { readonly path: string; readonly container: ContainerStatus }) {
   const [log, setLog] = useState({ text: '', problem: '' });
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     const query = { container: container.name, tailLines: logLinesMax, limitBytes: logBytesMax };
     const refresh = async () => {
       try {
-        const text = await (await request(path, { query, accept: '*/*', signal: unmounted.signal })).text();
+        const text = await (await request(path, { query, accept: '*/*', signal: abortController.signal })).text();
         setLog({ text, problem: text === '' ? 'The log is empty.' : '' });
       } catch (error) {
-        if (unmounted.signal.aborted) return;
+        if (abortController.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
         setLog((previousLog) => ({ ...previousLog, problem: `The log could not be loaded: ${error.message}` }));
       }
     };
-    const stop = poll(refresh, logPollMs);
+    const stopPolling = poll(refresh, logPollMs);
     return () => {
-      unmounted.abort();
-      stop();
+      abortController.abort();
+      stopPolling();
     };
   }, [path, container.name, container.restartCount]);
   return (

@@ -21,9 +21,9 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
     errorMessage: '',
   });
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     const listItems = async <T,>(path: string) =>
-      (await requestJson<{ items: T[] }>(path, { signal: unmounted.signal })).items;
+      (await requestJson<{ items: T[] }>(path, { signal: abortController.signal })).items;
     const refresh = async () => {
       try {
         const chains = claimChainsOf(pod, {
@@ -33,15 +33,15 @@ export function PodVolumes({ pod }: { readonly pod: Pod }) {
         });
         setState({ chains, errorMessage: '' });
       } catch (error) {
-        if (unmounted.signal.aborted) return;
+        if (abortController.signal.aborted) return;
         if (!(error instanceof ApiError) && !(error instanceof TypeError)) throw error;
         setState({ chains: [], errorMessage: `The volumes could not be loaded: ${error.message}` });
       }
     };
-    const stop = poll(refresh, pollMs);
+    const stopPolling = poll(refresh, pollMs);
     return () => {
-      unmounted.abort();
-      stop();
+      abortController.abort();
+      stopPolling();
     };
   }, [uid]);
   return (

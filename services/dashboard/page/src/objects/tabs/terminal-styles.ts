@@ -6,7 +6,7 @@
  */
 export function withConstructedStyles(openTerminal: () => void): { dispose(): void } {
   const sheets: { readonly sheet: CSSStyleSheet; readonly observer: MutationObserver }[] = [];
-  const styleElement = (): HTMLElement => {
+  const createStyleSubstitute = (): HTMLElement => {
     const element = originalCreateElement('kubelab-style');
     element.hidden = true;
     const sheet = new CSSStyleSheet();
@@ -17,7 +17,7 @@ export function withConstructedStyles(openTerminal: () => void): { dispose(): vo
     return element;
   };
   const originalCreateElement = document.createElement.bind(document);
-  const patchedCreateElement = (name: string) => (name === 'style' ? styleElement() : originalCreateElement(name));
+  const patchedCreateElement = (name: string) => (name === 'style' ? createStyleSubstitute() : originalCreateElement(name));
   Object.defineProperty(document, 'createElement', { value: patchedCreateElement, configurable: true });
   try {
     openTerminal();

@@ -1,6 +1,6 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import { tab } from '../../tab/tab.js';
+import { browserCluster } from '../../tab/tab.js';
 import { effectiveTheme } from '../../theme.js';
 import { Notice } from '../../ui/notice.js';
 import { containersOf } from './logs-tab.js';
@@ -20,7 +20,7 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
   const [exitMessage, setExitMessage] = useState<string | undefined>(undefined);
   const status = isObject(pod.status) ? pod.status : {};
   const isRunning = status.phase === 'Running';
-  if (tab.value !== undefined)
+  if (browserCluster.value !== undefined)
     return (
       <Notice title="A simulated container has no interactive shell">
         Use <code>kubectl exec {isObject(pod.metadata) ? String(pod.metadata.name) : 'POD'} -- env</code> in
@@ -76,12 +76,12 @@ export function TerminalTab({ pod }: { readonly pod: JsonObject }) {
           Tab.
         </Notice>
       ) : null}
-      {execRequest === undefined ? null : <Screen pod={pod} execRequest={execRequest} onEnd={setExitMessage} />}
+      {execRequest === undefined ? null : <TerminalScreen pod={pod} execRequest={execRequest} onEnd={setExitMessage} />}
     </div>
   );
 }
 
-function Screen(props: {
+function TerminalScreen(props: {
   readonly pod: JsonObject;
   readonly execRequest: { readonly container: string; readonly command: string };
   readonly onEnd: (message: string) => void;

@@ -28,7 +28,7 @@ export function openTerminal(
     scrollback: scrollbackLines,
     cursorBlink: true,
     screenReaderMode: true,
-    theme: themeNow(),
+    theme: currentTheme(),
   });
   const fitAddon = new FitAddon();
   terminal.loadAddon(fitAddon);
@@ -57,7 +57,7 @@ export function openTerminal(
   terminal.focus();
   return {
     setTheme: () => {
-      terminal.options.theme = themeNow();
+      terminal.options.theme = currentTheme();
     },
     close: () => {
       isClosed = true;
@@ -83,7 +83,7 @@ function allowKeyboardExit(terminal: Terminal): void {
   });
 }
 
-function themeNow(): ITheme {
+function currentTheme(): ITheme {
   const style = getComputedStyle(document.documentElement);
   const readColour = (name: string) => style.getPropertyValue(name).trim();
   return {

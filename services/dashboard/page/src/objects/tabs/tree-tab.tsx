@@ -30,10 +30,10 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
   const metadata = isObject(object.metadata) ? object.metadata : {};
   const uid = String(metadata.uid);
   useEffect(() => {
-    const unmounted = new AbortController();
+    const abortController = new AbortController();
     const refresh = async () => {
       try {
-        const { objects, forbiddenResources, failedResources } = await listCandidates(object, kinds.value ?? [], unmounted.signal);
+        const { objects, forbiddenResources, failedResources } = await listCandidates(object, kinds.value ?? [], abortController.signal);
         setTrees(buildOwnerTrees(objects, toOwnedObject(object, '')));
         const notes = [
           ...describeOmitted(forbiddenResources, 'you lack permission to read them'),
@@ -42,14 +42,14 @@ export function TreeTab({ object }: { readonly object: JsonObject }) {
         setOmissionNote(notes.join(' '));
         setError(undefined);
       } catch (failure) {
-        if (unmounted.signal.aborted) return;
+        if (abortController.signal.aborted) return;
         setError(failure instanceof Error ? failure : new Error(String(failure)));
       }
     };
-    const stop = poll(refresh, refreshMs);
+    const stopPolling = poll(refresh, refreshMs);
     return () => {
-      unmounted.abort();
-      stop();
+      abortController.abort();
+      stopPolling();
     };
   }, [uid]);
   if (error !== undefined) return <ErrorNotice error={error} subject="The tree of owners" />;
@@ -117,9 +117,9 @@ async function listCandidates(
   const objects: SummarizedObject[] = [];
   const forbiddenResources: string[] = [];
   const failedResources: string[] = [];
-  const work = kindsToList.values();
+  const kindQueue = kindsToList.values();
   const drainQueue = async () => {
-    for (const kind of work) {
+    for (const kind of kindQueue) {
       try {
         objects.push(...(await readKind(kind, scope, signal)));
       } catch (error) {

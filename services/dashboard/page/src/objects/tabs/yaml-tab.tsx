@@ -1,7 +1,7 @@
 import { isObject, type JsonObject } from '@kubelab/api/json';
 import { yamlText } from '@kubelab/api/yaml-text';
 import { useMemo, useState } from 'preact/hooks';
-import { ApiError, requestJson, sampledTraceparent } from '../../api.js';
+import { ApiError, requestJson, createSampledTrace } from '../../api.js';
 import { link } from '../../router.js';
 import { withoutManagedFields } from '../model/history.js';
 import { pathOf } from '../model/kinds.js';
@@ -28,10 +28,10 @@ export function YamlTab(props: {
   const { objectRef, object, isDeleted } = props;
   const [showsManagedFields, setShowsManagedFields] = useState(false);
   const [edit, setEdit] = useState<Edit | undefined>(undefined);
-  const [appliedTraceId, setApplied] = useState<string | undefined>(undefined);
+  const [appliedTraceId, setAppliedTraceId] = useState<string | undefined>(undefined);
   const text = useMemo(() => yamlText(showsManagedFields ? object : withoutManagedFields(object)), [object, showsManagedFields]);
   const startEditing = () => {
-    setApplied(undefined);
+    setAppliedTraceId(undefined);
     setEdit({ base: object, text: yamlText(withoutManagedFields(object)) });
   };
   if (edit !== undefined)
@@ -44,7 +44,7 @@ export function YamlTab(props: {
         onEdit={setEdit}
         onClose={(traceId) => {
           setEdit(undefined);
-          setApplied(traceId);
+          setAppliedTraceId(traceId);
         }}
       />
     );
@@ -93,11 +93,11 @@ function Editor(props: {
   readonly onClose: (traceId: string | undefined) => void;
 }) {
   const { objectRef, edit, latestObject } = props;
-  const [saveResult, setResponse] = useState<SaveResult>({ kind: 'none' });
+  const [saveResult, setSaveResult] = useState<SaveResult>({ kind: 'none' });
   const [isBusy, setBusy] = useState(false);
-  const send = async (dryRun: boolean) => {
+  const submitEdit = async (dryRun: boolean) => {
     setBusy(true);
-    const trace = sampledTraceparent();
+    const trace = createSampledTrace();
     try {
       const dryRunResult = await requestJson<JsonObject>(pathOf(objectRef.kind, objectRef), {
         method: 'PUT',
@@ -110,12 +110,12 @@ function Editor(props: {
         },
         ...(dryRun ? {} : { traceparent: trace.traceparent }),
       });
-      if (dryRun) setResponse({ kind: 'checked', text: edit.text, dryRunResult });
+      if (dryRun) setSaveResult({ kind: 'checked', text: edit.text, dryRunResult });
       else props.onClose(trace.traceId);
     } catch (error) {
       if (!(error instanceof Error)) throw error;
       const isConflict = error instanceof ApiError && error.code === 409;
-      setResponse({ kind: isConflict ? 'conflict' : 'refused', message: error.message });
+      setSaveResult({ kind: isConflict ? 'conflict' : 'refused', message: error.message });
     } finally {
       setBusy(false);
     }
@@ -124,7 +124,7 @@ function Editor(props: {
   return (
     <div class="o-editor">
       <div class="o-bar">
-        <button type="button" class="button" disabled={isBusy} onClick={() => void send(true)}>
+        <button type="button" class="button" disabled={isBusy} onClick={() => void submitEdit(true)}>
           Check
         </button>
         <button
@@ -132,7 +132,7 @@ function Editor(props: {
           class="button button-primary"
           disabled={isBusy || !isChecked}
           title={isChecked ? '' : 'Check the change before you apply it'}
-          onClick={() => void send(false)}
+          onClick={() => void submitEdit(false)}
         >
           Apply
         </button>
@@ -186,11 +186,11 @@ function Conflict(props: {
   readonly onEdit: (edit: Edit) => void;
 }) {
   const { edit, latestObject, message } = props;
-  const version = (object: JsonObject) =>
+  const resourceVersionOf = (object: JsonObject) =>
     String(isObject(object.metadata) ? object.metadata.resourceVersion : '');
   const rebasedYaml = edit.text.replace(
     /^( {2}resourceVersion: ).*$/m,
-    (_line, prefix: string) => `${prefix}"${version(latestObject)}"`,
+    (_line, prefix: string) => `${prefix}"${resourceVersionOf(latestObject)}"`,
   );
   return (
     <>

@@ -21,7 +21,7 @@ export const periodLengths = {
 } as const;
 const lengthMinMs = minuteMs;
 const lengthMaxMs = 366 * periodLengths['24h'];
-const topPods = 10;
+const topPodCount = 10;
 
 export interface Period {
   readonly sinceMs: number;
@@ -82,7 +82,7 @@ export function periodOf({ sinceMs, untilMs, last }: UsageViewState, nowMs: numb
 
 export function toUsageQuery(state: UsageViewState): UsageQuery {
   const { scope, node, namespace, workload, pod, component, by, top } = state;
-  if (scope === 'pods') return { scope, name: pod, node, namespace, workload, by, top, limit: topPods };
+  if (scope === 'pods') return { scope, name: pod, node, namespace, workload, by, top, limit: topPodCount };
   return { scope, name: scope === 'nodes' ? node : component, limit: seriesMax };
 }
 

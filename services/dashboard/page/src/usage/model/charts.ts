@@ -12,7 +12,7 @@ export interface Line {
   /**
    * The index of the line's series in the response. It decides the colour, which is the same in all charts.
    */
-  readonly series: number;
+  readonly seriesIndex: number;
   readonly label: string;
   readonly values: readonly (number | null)[];
 }
@@ -42,9 +42,9 @@ export function buildCharts(
 ): Chart[] {
   const labels = labelsOf(response);
   return metricNames.flatMap((metric) => {
-    const lines = response.series.flatMap(({ curves }, series): Line[] => {
+    const lines = response.series.flatMap(({ curves }, seriesIndex): Line[] => {
       const values = curves[metric];
-      return values === undefined ? [] : [{ series, label: labels[series] ?? '', values }];
+      return values === undefined ? [] : [{ seriesIndex, label: labels[seriesIndex] ?? '', values }];
     });
     // A chart of the pod count is useless when each series is a single pod.
     const countsSinglePods = metric === 'pods' && scope === 'pods' && by === 'pod';

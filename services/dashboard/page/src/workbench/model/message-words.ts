@@ -112,7 +112,7 @@ function describeReplication({
   }
 }
 
-const storeRequests = new Map([
+const storeRequestPhrases = new Map([
   ['store.txn', 'to write, unless the key has changed'],
   ['store.range', 'for stored objects'],
   ['store.compact', 'to compact old revisions'],
@@ -125,7 +125,7 @@ const apiVerbs = new Map([
   ['PATCH', 'change'],
   ['DELETE', 'delete'],
 ]);
-const watchEvents = new Map([
+const watchEventPhrases = new Map([
   ['ADDED', 'was created'],
   ['MODIFIED', 'has changed'],
   ['DELETED', 'was deleted'],
@@ -136,14 +136,14 @@ const watchEvents = new Map([
  * ok`, `PUT leases 200`.
  */
 function describeOther({ from, to, kind }: PendingMessage): string {
-  const [method = '', secondWord, third] = kind.split(' ');
-  const event = watchEvents.get(third ?? '');
+  const [method = '', secondWord, thirdWord] = kind.split(' ');
+  const event = watchEventPhrases.get(thirdWord ?? '');
   if (method === 'watch' && event !== undefined)
     return `${from} tells ${to} that one of the ${secondWord} ${event}.`;
   if (method === 'store.watch' && from.startsWith('etcd')) return `${from} sends watch events to ${to}.`;
   const isApiRequest = apiVerbs.has(method) && secondWord !== undefined;
-  const action = isApiRequest ? `to ${apiVerbs.get(method)} ${secondWord}` : storeRequests.get(method);
+  const action = isApiRequest ? `to ${apiVerbs.get(method)} ${secondWord}` : storeRequestPhrases.get(method);
   if (action === undefined) return `${from} sends ${kind} to ${to}.`;
-  const outcome = isApiRequest ? third : secondWord;
+  const outcome = isApiRequest ? thirdWord : secondWord;
   return outcome === undefined ? `${from} asks ${to} ${action}.` : `${from} responds to ${to}: ${outcome}.`;
 }

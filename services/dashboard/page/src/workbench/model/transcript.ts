@@ -21,7 +21,7 @@ export interface CommandRun {
   readonly exitCode?: number;
 }
 
-export function withShellEvent(runs: readonly CommandRun[], event: ShellEvent): readonly CommandRun[] {
+export function applyShellEvent(runs: readonly CommandRun[], event: ShellEvent): readonly CommandRun[] {
   if (event.type === 'command')
     return [...runs, { id: event.id, line: event.line, output: [] }].slice(-commandsMax);
   return runs.map((run) => {

@@ -23,12 +23,12 @@ export function readCgroupDetails(version: 1 | 2, read: ReadCgroupFile): Promise
 }
 
 async function readV1Details(read: ReadCgroupFile): Promise<ContainerDetails> {
-  const ticks = await readKeyValues(read, 'cpuacct.stat');
+  const cpuTicksOf = await readKeyValues(read, 'cpuacct.stat');
   const cpuStatOf = await readKeyValues(read, 'cpu.stat');
   const memoryStatOf = await readKeyValues(read, 'memory.stat');
   return {
-    userSeconds: ticks('user', 100),
-    systemSeconds: ticks('system', 100),
+    userSeconds: cpuTicksOf('user', 100),
+    systemSeconds: cpuTicksOf('system', 100),
     periods: cpuStatOf('nr_periods'),
     throttledPeriods: cpuStatOf('nr_throttled'),
     throttledSeconds: cpuStatOf('throttled_time', 1e9),
@@ -73,13 +73,13 @@ export async function readCgroupPressure(read: ReadCgroupFile): Promise<Pressure
   const pressure: Pressure = {};
   for (const resource of ['cpu', 'memory', 'io'] as const) {
     const text = await read(`${resource}.pressure`);
-    if (text !== '') pressure[resource] = { full: stallsOf(text, 'full'), some: stallsOf(text, 'some') };
+    if (text !== '') pressure[resource] = { full: parseStalls(text, 'full'), some: parseStalls(text, 'some') };
   }
   return pressure;
 }
 
 /** Kernels before 5.13 have no line `full` for the CPU. Its metrics are then 0. */
-function stallsOf(text: string, line: 'some' | 'full'): Stalls {
+function parseStalls(text: string, line: 'some' | 'full'): Stalls {
   const parseMetric = (name: string) => Number(new RegExp(`^${line}.* ${name}=(\\S+)`, 'm').exec(text)?.[1] ?? 0);
   return { total: parseMetric('total'), avg10: parseMetric('avg10'), avg60: parseMetric('avg60'), avg300: parseMetric('avg300') };
 }

@@ -20,7 +20,7 @@ export const podPidsMax = 4_096;
 const removeAttemptsMax = 400;
 
 /** The default for container records that an older kubelab version wrote without resource limits. */
-export const unlimited: LinuxContainerResources = {
+export const unlimitedResources: LinuxContainerResources = {
   memoryLimitInBytes: 0,
   cpuQuota: 0,
   cpuPeriod: 100_000,
@@ -36,7 +36,7 @@ export interface CgroupOptions {
 
 interface Limits extends LinuxContainerResources {
   /** The limits of the pod's cgroup, which all its containers share. */
-  readonly shared?: LinuxContainerResources | undefined;
+  readonly podLimits?: LinuxContainerResources | undefined;
 }
 
 export interface CgroupUsage {
@@ -53,7 +53,7 @@ export interface CgroupUsage {
 export class Cgroups {
   readonly version: 1 | 2;
   /** Why CPU limits have no effect, or undefined if they are enforced. */
-  readonly withoutCpu: string | undefined;
+  readonly cpuLimitProblem: string | undefined;
   /** Whether runc can restrict devices. With cgroup v1, that needs write access to one more hierarchy. */
   readonly controlsDevices: boolean;
   readonly #name: string;
@@ -67,10 +67,10 @@ export class Cgroups {
   private constructor(
     roots: readonly string[],
     options: CgroupOptions,
-    support: Pick<Cgroups, 'version' | 'withoutCpu' | 'controlsDevices'>,
+    support: Pick<Cgroups, 'version' | 'cpuLimitProblem' | 'controlsDevices'>,
   ) {
-    const { version, withoutCpu } = support;
-    this.withoutCpu = withoutCpu;
+    const { version, cpuLimitProblem } = support;
+    this.cpuLimitProblem = cpuLimitProblem;
     this.controlsDevices = support.controlsDevices;
     this.version = version;
     this.#roots = roots;
@@ -82,30 +82,30 @@ export class Cgroups {
   /** Returns this machine's cgroups, or the reason why they cannot be used. */
   static async open(options: CgroupOptions): Promise<Cgroups | string> {
     const { parent = '' } = options;
-    const unified = await exists(`${mountPoint}/cgroup.controllers`);
-    const roots = unified
+    const isUnifiedHierarchy = await exists(`${mountPoint}/cgroup.controllers`);
+    const roots = isUnifiedHierarchy
       ? [`${mountPoint}${parent}`]
       : ['cpu', 'cpuacct', 'memory', 'pids'].map((controller) => `${mountPoint}/${controller}${parent}`);
     for (const root of roots) if (!(await exists(root))) return `${root} is not mounted`;
     try {
       for (const root of roots) {
-        if (unified) await enableControllers(root);
+        if (isUnifiedHierarchy) await enableControllers(root);
         await mkdir(`${root}/${options.name}`).catch(ignoreExists);
-        if (unified) await enableControllers(`${root}/${options.name}`);
+        if (isUnifiedHierarchy) await enableControllers(`${root}/${options.name}`);
       }
     } catch (error) {
       return `${mountPoint}${parent} is not writable (${codeOf(error)})`;
     }
-    if (!unified) {
+    if (!isUnifiedHierarchy) {
       const controlsDevices = !isInUserNamespace() && (await exists(`${mountPoint}/devices`, constants.W_OK));
-      return new Cgroups(roots, options, { version: 1, withoutCpu: undefined, controlsDevices });
+      return new Cgroups(roots, options, { version: 1, cpuLimitProblem: undefined, controlsDevices });
     }
     // A system may delegate only some controllers to an ordinary user.
     const nodeCgroup = `${mountPoint}${parent}/${options.name}`;
     const controllers = await controllersOf(nodeCgroup);
     if (!controllers.includes('memory')) return `${nodeCgroup} has no memory controller`;
-    const withoutCpu = controllers.includes('cpu') ? undefined : `${nodeCgroup} has no cpu controller`;
-    return new Cgroups(roots, options, { version: 2, withoutCpu, controlsDevices: true });
+    const cpuLimitProblem = controllers.includes('cpu') ? undefined : `${nodeCgroup} has no cpu controller`;
+    return new Cgroups(roots, options, { version: 2, cpuLimitProblem, controlsDevices: true });
   }
 
   /** Returns the container's groups. A process joins them by writing its pid into their `cgroup.procs`. */
@@ -148,10 +148,10 @@ export class Cgroups {
     if (this.version === 2) await enableControllers(podDirectories[0] ?? '');
     for (const directory of podDirectories) await writeIfExists(`${directory}/pids.max`, podPidsMax);
     const writeLimits = this.version === 1 ? writeLimitsV1 : writeLimitsV2;
-    if (limits.shared !== undefined)
+    if (limits.podLimits !== undefined)
       for (const directory of podDirectories) {
-        await capContainerQuotas(directory, limits.shared);
-        await writeLimits(directory, limits.shared);
+        await capContainerQuotas(directory, limits.podLimits);
+        await writeLimits(directory, limits.podLimits);
       }
     for (const directory of this.directories(pod, container)) {
       await mkdir(directory, { recursive: true });
@@ -168,16 +168,16 @@ export class Cgroups {
   }
 
   /** Reads the container's CPU time, memory working set and process count. */
-  async use(pod: string, container: string): Promise<CgroupUsage> {
+  async readUsage(pod: string, container: string): Promise<CgroupUsage> {
     const read = (file: string) => this.#read(pod, container, file);
     const processes = (await this.listPids(pod, container)).length;
     const isVersion1 = this.version === 1;
-    const total = Number(await read(isVersion1 ? 'memory.usage_in_bytes' : 'memory.current'));
+    const usageBytes = Number(await read(isVersion1 ? 'memory.usage_in_bytes' : 'memory.current'));
     // The working set as cAdvisor computes it: without pages that can be reclaimed immediately.
     const inactiveFilePattern = isVersion1 ? /^total_inactive_file (\d+)$/m : /^inactive_file (\d+)$/m;
     const memoryBytes = Math.max(
       0,
-      total - Number(inactiveFilePattern.exec(await read('memory.stat'))?.[1] ?? 0),
+      usageBytes - Number(inactiveFilePattern.exec(await read('memory.stat'))?.[1] ?? 0),
     );
     const cpuNanoSeconds = isVersion1
       ? Number(await read('cpuacct.usage'))
@@ -343,5 +343,5 @@ async function writeLimitsV2(directory: string, limits: LinuxContainerResources)
 export function describeUnenforcedLimits(cgroups: Cgroups | string): string | undefined {
   if (typeof cgroups === 'string')
     return `memory is only checked every second, CPU and processes are not limited: ${cgroups}`;
-  return cgroups.withoutCpu && `CPU is not limited: ${cgroups.withoutCpu}`;
+  return cgroups.cpuLimitProblem && `CPU is not limited: ${cgroups.cpuLimitProblem}`;
 }

@@ -4,7 +4,7 @@ import type { ContainerStats, PodSandboxStats, StatsRequest } from '../../cri-st
 import { readProcessDetails } from '../../process/details.adapter.js';
 import { cgroupNameOf } from '../container.js';
 import type { SandboxFile } from '../records.js';
-import { type Cgroups, unlimited } from './cgroup.adapter.js';
+import { type Cgroups, unlimitedResources } from './cgroup.adapter.js';
 
 /** Implements ListContainerStats for the namespace runtime by reading the containers' cgroups. */
 export async function readCgroupStats(
@@ -25,11 +25,11 @@ export async function readCgroupStats(
         id,
         podSandboxId,
         name: config.name,
-        ...(await cgroups.use(podSandboxId, cgroupName)),
+        ...(await cgroups.readUsage(podSandboxId, cgroupName)),
         ...(pressure && { pressure }),
       };
       if (!withDetails) return stats;
-      const { memoryLimitInBytes, ...cpuLimits } = config.linux?.resources ?? unlimited;
+      const { memoryLimitInBytes, ...cpuLimits } = config.linux?.resources ?? unlimitedResources;
       // The cgroups have no I/O controller, so the I/O metrics come from the processes.
       const { threads, readBytes, writtenBytes } = await readProcessDetails(
         await cgroups.listPids(podSandboxId, cgroupName),
@@ -39,7 +39,7 @@ export async function readCgroupStats(
         readBytes,
         writtenBytes,
         memoryLimitBytes: memoryLimitInBytes,
-        ...(cgroups.withoutCpu === undefined ? cpuLimits : {}),
+        ...(cgroups.cpuLimitProblem === undefined ? cpuLimits : {}),
         ...(await cgroups.readDetails(podSandboxId, cgroupName)),
       };
       return { ...stats, details };
@@ -48,7 +48,7 @@ export async function readCgroupStats(
 }
 
 /** Returns the network counters of each pod that has its own network namespace. */
-export function sandboxStats(sandboxes: readonly SandboxFile[]): PodSandboxStats[] {
+export function readSandboxStats(sandboxes: readonly SandboxFile[]): PodSandboxStats[] {
   return sandboxes.flatMap(({ id, pause, hostNetwork }) => {
     const interfaces = pause === undefined || hostNetwork ? undefined : readInterfaces(pause.pid);
     return interfaces === undefined ? [] : [{ podSandboxId: id, interfaces }];

@@ -33,34 +33,34 @@ export interface HostLayout {
   /** Further options for overlayfs; undefined if the data directory cannot hold writable layers. */
   readonly overlayOptions: string | undefined;
   readonly parts: readonly HostPart[];
-  readonly secret: PrivateFiles;
+  readonly privatePaths: PrivateFiles;
 }
 
 /**
- * Inspects the machine. `scratch` is a temporary folder for testing overlayfs, on the disk that holds the
+ * Inspects the machine. `scratchFolder` is a temporary folder for testing overlayfs, on the disk that holds the
  * containers' layers. `extraFolders` are further folders that containers need: the catalogue of images,
  * Node.js.
  */
 export async function inspectHostLayout(
   world: World,
-  options: { readonly launcher: Launcher; readonly scratch: string; readonly extraFolders: readonly string[] },
+  options: { readonly launcher: Launcher; readonly scratchFolder: string; readonly extraFolders: readonly string[] },
 ): Promise<HostLayout> {
-  const { launcher, scratch, extraFolders } = options;
-  const [overlayOptions, secret, mounts, top] = await Promise.all([
-    tryOverlay(world, launcher, scratch),
+  const { launcher, scratchFolder, extraFolders } = options;
+  const [overlayOptions, privatePaths, mounts, rootEntries] = await Promise.all([
+    tryOverlay(world, launcher, scratchFolder),
     // Skip the rest of /usr: it takes seconds to search, and contains only public files from packages.
     findPrivateFiles(world, { configuration: '/etc', programs: ['/opt', '/usr/local'], neededPaths: extraFolders }),
     readMountTable(),
     listFolderEntries('/'),
   ]);
-  const sharedEntries = top.filter(({ path }) => sharedFolders.includes(path));
+  const sharedEntries = rootEntries.filter(({ path }) => sharedFolders.includes(path));
   const parts = await Promise.all(
     sharedEntries.map((entry) => planHostParts(entry, mounts, overlayOptions !== undefined)),
   );
   const extraParts = extraFolders
     .filter((path) => !sharedEntries.some((entry) => isWithin(path, entry.path)))
     .map((path): HostPart => ({ path, exposure: 'readOnly', target: '' }));
-  return { overlayOptions, secret, parts: [...parts.flat(), ...extraParts] };
+  return { overlayOptions, privatePaths, parts: [...parts.flat(), ...extraParts] };
 }
 
 /**
@@ -95,12 +95,12 @@ async function tryOverlay(world: World, launcher: Launcher, scratch: string): Pr
   const layers = { lower: 'lower', upper: 'upper', work: 'work' };
   await world.disk.remove(scratch);
   await world.disk.makeDirectory(scratch);
-  const works = await launcher.tryStage(scratch, [
+  const isSupported = await launcher.tryStage(scratch, [
     ...['root', ...Object.values(layers)].map((at) => ({ type: 'folder' as const, at })),
     { type: 'overlay', at: 'root', ...layers, options, name: 'overlay', allowsDevices: false },
   ]);
   await world.disk.remove(scratch);
-  return works ? options : undefined;
+  return isSupported ? options : undefined;
 }
 
 /**
@@ -109,13 +109,13 @@ async function tryOverlay(world: World, launcher: Launcher, scratch: string): Pr
  */
 export async function findPrivateFiles(
   world: World,
-  where: {
+  searchPaths: {
     readonly configuration: string;
     readonly programs: readonly string[];
     readonly neededPaths: readonly string[];
   },
 ): Promise<PrivateFiles> {
-  const { configuration, programs, neededPaths } = where;
+  const { configuration, programs, neededPaths } = searchPaths;
   const text = await runScriptFile(
     world,
     'find-private-files.sh',

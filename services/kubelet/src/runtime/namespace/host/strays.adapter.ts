@@ -3,7 +3,7 @@ import { kill } from 'node:process';
 import { rootfsMark } from '../rootfs.js';
 
 /** The maximum number of /proc scans. Scans repeat because a process can fork before it is killed. */
-const searchesMax = 20;
+const scansMax = 20;
 
 /**
  * Kills every process whose root directory is that of the container in this folder. Such processes can
@@ -17,7 +17,7 @@ export async function killContainerProcesses(directory: string): Promise<void> {
     const mountInfo = await readFile(`/proc/${pid}/mountinfo`, 'utf8').catch(() => '');
     return mountInfo.split('\n').some((line) => line.includes(rootfsMarker) && line.split(' ')[4] === '/');
   };
-  for (let search = 0; search < searchesMax; search += 1) {
+  for (let scan = 0; scan < scansMax; scan += 1) {
     const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
     const isInContainer = await Promise.all(pids.map(hasContainerRoot));
     const containerPids = pids.filter((_, index) => isInContainer[index]);

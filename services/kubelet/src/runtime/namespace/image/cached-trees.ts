@@ -41,11 +41,11 @@ export function treeKey(layers: readonly Layer[]): EntryKey {
 export async function restoreTree(world: World, tree: Tree): Promise<UnpackBudget | undefined> {
   let size: UnpackBudget | undefined;
   await tree.cache.restore(treeKey(tree.layers), async (entryFolder) => {
-    const saved = await readRecord<{ size: UnpackBudget; checksum: string }>(world, `${entryFolder}/tree.json`);
+    const savedRecord = await readRecord<{ size: UnpackBudget; checksum: string }>(world, `${entryFolder}/tree.json`);
     await linkOrCopy(world, { from: `${entryFolder}/rootfs`, to: `${tree.folder}/rootfs` });
-    if (saved === undefined || saved.checksum !== (await computeChecksum(world, tree)))
+    if (savedRecord === undefined || savedRecord.checksum !== (await computeChecksum(world, tree)))
       throw new RuntimeError('its files, owners or attributes have changed');
-    size = saved.size;
+    size = savedRecord.size;
   });
   return size;
 }

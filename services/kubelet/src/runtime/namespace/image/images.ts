@@ -30,7 +30,7 @@ import { UnpackedImages } from './unpacked.js';
  * The minimum age for garbage collection, as in Kubernetes. An image that was just pulled has no container
  * yet.
  */
-const unusedMsMin = 120_000;
+const gcAgeMsMin = 120_000;
 
 /** How to reach registries. */
 export interface RegistrySettings extends RegistryFolders {
@@ -66,7 +66,7 @@ export class NamespaceImages {
   readonly #layouts: OciLayouts;
   readonly #store: ImageStore;
   readonly #outages: RegistryOutages;
-  readonly unpacked: UnpackedImages;
+  readonly unpackedImages: UnpackedImages;
 
   constructor(options: NamespaceImagesOptions) {
     const {
@@ -82,7 +82,7 @@ export class NamespaceImages {
     this.#layouts = new OciLayouts(world, { directory, architecture });
     this.#store = new ImageStore(world, options.imageStore);
     this.#outages = new RegistryOutages(world.clock);
-    this.unpacked = new UnpackedImages(world, { store: this.#store, toolsDirectory, separateNode });
+    this.unpackedImages = new UnpackedImages(world, { store: this.#store, toolsDirectory, separateNode });
   }
 
   /**
@@ -96,13 +96,13 @@ export class NamespaceImages {
         this.#findInCatalogue(reference),
       ]);
       // An image that was removed manually is pulled again.
-      const stored = storeEntry && (await this.#store.hasBlob(storeEntry.manifest.digest)) ? storeEntry : undefined;
-      if (stored?.source !== 'file') {
+      const storedImage = storeEntry && (await this.#store.hasBlob(storeEntry.manifest.digest)) ? storeEntry : undefined;
+      if (storedImage?.source !== 'file') {
         if (catalogueImage !== undefined && catalogueImage.isStandIn !== true) return catalogueImage;
         const files = await this.#layouts.find(reference);
         if (files !== undefined) return this.#toRunnableImage(files);
       }
-      return (stored && (await this.#loadFromStore(stored))) ?? catalogueImage;
+      return (storedImage && (await this.#loadFromStore(storedImage))) ?? catalogueImage;
     });
   }
 
@@ -114,13 +114,13 @@ export class NamespaceImages {
   }
 
   /** Returns undefined if blobs are missing and a pull can fetch them again. */
-  async #loadFromStore(stored: StoredImage): Promise<Image | undefined> {
+  async #loadFromStore(storedImage: StoredImage): Promise<Image | undefined> {
     try {
-      const image = await this.#toRunnableImage(await this.#readImageFiles(stored));
-      return stored.source === 'registry' ? await withPullRecords(this.#options.world, image) : image;
+      const image = await this.#toRunnableImage(await this.#readImageFiles(storedImage));
+      return storedImage.source === 'registry' ? await withPullRecords(this.#options.world, image) : image;
     } catch (error) {
-      if (stored.source === 'registry' && !(await this.#hasAllBlobs(stored))) return undefined;
-      return throwWithAdvice(stored, error);
+      if (storedImage.source === 'registry' && !(await this.#hasAllBlobs(storedImage))) return undefined;
+      return throwWithAdvice(storedImage, error);
     }
   }
 
@@ -151,7 +151,7 @@ export class NamespaceImages {
       user: config.User ?? '',
       stopSignal: config.StopSignal ?? '',
       volumes: Object.keys(config.Volumes ?? {}),
-      rootfs: await this.unpacked.ensureRootfs(layers, { layout }),
+      rootfs: await this.unpackedImages.ensureRootfs(layers, { layout }),
       ...(imageRef === undefined ? {} : { imageRef }),
       sizeBytes: layers.reduce((sum, layer) => sum + layer.sizeBytes, 0),
     };
@@ -172,13 +172,13 @@ export class NamespaceImages {
       (await this.#store.find(qualifiedNameOf(reference)))?.source === 'file';
     const { registries } = this.#options;
     try {
-      let unreachable: string | undefined;
+      let unreachableReason: string | undefined;
       if (!isLocal && registries !== undefined) {
-        if (hasStandIn) unreachable = await this.#findUnreachableReason(reference, credentials, registries);
-        if (unreachable === undefined) await this.#fetch(reference, credentials, registries);
+        if (hasStandIn) unreachableReason = await this.#findUnreachableReason(reference, credentials, registries);
+        if (unreachableReason === undefined) await this.#fetch(reference, credentials, registries);
       }
       const image = await this.findLocal(reference);
-      if (image !== undefined) return unreachable === undefined ? image : { ...image, unreachable };
+      if (image !== undefined) return unreachableReason === undefined ? image : { ...image, unreachable: unreachableReason };
     } catch (error) {
       const isExpected = [RuntimeError, RegistryError, DiskError].some((type) => error instanceof type);
       if (!isExpected || !(error instanceof Error)) throw error;
@@ -207,15 +207,15 @@ export class NamespaceImages {
   async #fetch(reference: string, credentials: Credentials | undefined, registries: RegistrySettings) {
     const { world, architecture } = this.#options;
     const http = createHttp(registries);
-    let unpacked: Promise<unknown> = Promise.resolve();
+    let unpackTask: Promise<unknown> = Promise.resolve();
     const onDownloadStart = (image: DownloadingImage) => {
-      unpacked = this.#unpackArriving(image);
-      unpacked.catch(() => undefined); // If the pull fails too, its error is more useful.
+      unpackTask = this.#unpackWhilePulling(image);
+      unpackTask.catch(() => undefined); // If the pull fails too, its error is more useful.
     };
     try {
       const options = { ...registries, world, store: this.#store, http, architecture, credentials, onDownloadStart };
       await pullImage(options, parseReference(reference));
-      await unpacked;
+      await unpackTask;
       const image = await this.findLocal(reference);
       if (image?.rootfs !== undefined) await recordPull(world, image, credentials);
     } finally {
@@ -224,11 +224,11 @@ export class NamespaceImages {
   }
 
   /** Unpacks layers while others are still being fetched. */
-  async #unpackArriving({ config, layers, waitForBlob }: DownloadingImage): Promise<void> {
+  async #unpackWhilePulling({ config, layers, waitForBlob }: DownloadingImage): Promise<void> {
     await waitForBlob(config);
     const imageConfig = await this.#store.readJson<ImageConfig>(config.digest);
     const imageLayers = layersOf(layers, imageConfig, (digest) => this.#store.blobPath(digest));
-    await this.unpacked.ensureRootfs(imageLayers, {
+    await this.unpackedImages.ensureRootfs(imageLayers, {
       waitForBlob: ({ digest, sizeBytes }) => waitForBlob({ digest, size: sizeBytes }),
     });
   }
@@ -256,20 +256,20 @@ export class NamespaceImages {
     const store = this.#store;
     if ((await store.listPulls()).length > 0) return; // A running pull has layers that belong to no image yet.
     const listStoredLayers = async () => Promise.all((await store.list()).map((image) => this.#layersOf(image)));
-    await this.unpacked.collectGarbage(await listStoredLayers(), { includesLayouts: false });
+    await this.unpackedImages.collectGarbage(await listStoredLayers(), { includesLayouts: false });
     if (!(await isDiskFull())) return;
     await store.collectGarbage(); // Removes the blobs of replaced images and of abandoned pulls.
-    await this.unpacked.collectGarbage(await listStoredLayers(), { includesLayouts: true });
-    const createdBeforeMs = this.#options.world.clock.nowMs() - unusedMsMin;
+    await this.unpackedImages.collectGarbage(await listStoredLayers(), { includesLayouts: true });
+    const createdBeforeMs = this.#options.world.clock.nowMs() - gcAgeMsMin;
     const candidates = (await store.list()).filter(
       ({ source, createdAtMs }) => source === 'registry' && createdAtMs < createdBeforeMs,
     );
     for (const image of candidates.sort((a, b) => a.createdAtMs - b.createdAtMs)) {
       if (!(await isDiskFull())) return;
-      if (await this.unpacked.isUsed(await this.#layersOf(image))) continue;
+      if (await this.unpackedImages.isUsed(await this.#layersOf(image))) continue;
       await store.remove(image.name);
       await store.collectGarbage();
-      await this.unpacked.collectGarbage(await listStoredLayers(), { includesLayouts: true });
+      await this.unpackedImages.collectGarbage(await listStoredLayers(), { includesLayouts: true });
     }
   }
 

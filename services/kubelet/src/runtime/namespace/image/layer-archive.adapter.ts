@@ -33,7 +33,7 @@ export const algorithmOf = (digest: string) => (digest.startsWith('sha512:') ? '
  * Yields the decompressed tar archive of an image layer. Rejects with TarError at the end if `digest` or
  * `diffId` does not match. Hashing is the most expensive part of unpacking, so no digest is computed twice.
  */
-export async function* verifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
+export async function* readVerifiedArchive(layer: Layer): AsyncGenerator<Buffer> {
   const { digest, diffId, checksum } = layer;
   const blobHash = checksum === undefined ? createHash(algorithmOf(digest)) : undefined;
   let archiveHash = diffId === undefined ? undefined : createHash(algorithmOf(diffId));

@@ -8,7 +8,7 @@ import { hasSingleId, userIdCount } from '../../../machine/user-ids.adapter.js';
 import { RuntimeError } from '../../cri.js';
 import { toolCommand, toolsMountPoint } from '../host/tools.js';
 import { scriptPath, systemPath } from '../shell.js';
-import { type Layer, verifiedArchive } from './layer-archive.adapter.js';
+import { type Layer, readVerifiedArchive } from './layer-archive.adapter.js';
 import { hostPathInRoot } from './within.adapter.js';
 
 /** How many more files and bytes an image may unpack. Each applied layer reduces the budget. */
@@ -30,7 +30,7 @@ const headerBytes = 512;
 const whiteoutPrefix = '.wh.';
 const opaqueWhiteout = '.wh..wh..opq';
 /** Metadata of AUFS, which introduced whiteouts. These entries are not part of the image's files. */
-const whiteoutMeta = '.wh..wh.';
+const whiteoutMetaPrefix = '.wh..wh.';
 const reservedName = toolsMountPoint.slice(1);
 
 const extractCommand = [
@@ -83,7 +83,7 @@ type ExtractTarget = Readonly<Record<'root' | 'digest' | 'toolsDirectory', strin
 
 /** Reads a whole layer once, and checks names, sizes and digests. */
 async function* readCheckedEntries(layer: Layer, budget: UnpackBudget): Entries {
-  for await (const entry of readTar(verifiedArchive(layer))) {
+  for await (const entry of readTar(readVerifiedArchive(layer))) {
     if (!Buffer.isBuffer(entry)) {
       budget.entries -= 1;
       budget.bytes -= entry.sizeBytes + entry.header.length - headerBytes;
@@ -148,7 +148,7 @@ class LowerLayers {
       for (const child of await readdir(hostFolder, 'buffer').catch(ignoreMissing)) await this.#remove(hostFolder, child);
       return;
     }
-    if (name.startsWith(whiteoutMeta)) return;
+    if (name.startsWith(whiteoutMetaPrefix)) return;
     const target = name.startsWith(whiteoutPrefix) ? name.slice(whiteoutPrefix.length) : name;
     if (target === '' || target === '.' || target === '..')
       throw new TarError(`${quoteTarName(path)} is a whiteout without a name`);
@@ -158,8 +158,8 @@ class LowerLayers {
       if (type === 'directory' && target === name) this.#newFolder = `${path}/`;
       return;
     }
-    const stays = target === name && (type === 'device' || (type === 'directory' && stats.isDirectory()));
-    if (!stays) await this.#remove(hostFolder, nameBytes);
+    const shouldKeep = target === name && (type === 'device' || (type === 'directory' && stats.isDirectory()));
+    if (!shouldKeep) await this.#remove(hostFolder, nameBytes);
   }
 
   async #resolveFolder(folder: string): Promise<Buffer | undefined> {

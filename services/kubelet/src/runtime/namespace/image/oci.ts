@@ -63,12 +63,12 @@ export function chooseManifest(
   const digest = digestOf(reference);
   if (digest !== undefined) return manifests.find((manifest) => manifest.digest === digest);
   const tag = imageTag(reference);
-  const tagged = manifests.filter(({ annotations }) => {
+  const taggedManifests = manifests.filter(({ annotations }) => {
     const name = annotations?.[refNameAnnotation];
     return name === tag || (name?.includes('/') === true && imageTag(name) === tag);
   });
-  const untagged = manifests.every(({ annotations }) => annotations?.[refNameAnnotation] === undefined);
-  const candidates = tagged.length > 0 ? tagged : untagged ? manifests : [];
+  const hasNoTags = manifests.every(({ annotations }) => annotations?.[refNameAnnotation] === undefined);
+  const candidates = taggedManifests.length > 0 ? taggedManifests : hasNoTags ? manifests : [];
   return candidates.find(
     ({ platform }) =>
       platform === undefined || (platform.os === 'linux' && platform.architecture === architecture),

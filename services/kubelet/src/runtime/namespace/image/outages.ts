@@ -45,10 +45,10 @@ export class RegistryOutages {
   }
 
   async #checkAndRecord(registry: string, checkRegistry: () => Promise<string | undefined>): Promise<string | undefined> {
-    const startedMs = this.#clock.monotonicMs();
+    const startedAtMs = this.#clock.monotonicMs();
     const reason = await checkRegistry();
     const checkedAtMs = this.#clock.monotonicMs();
-    if (reason === undefined || checkedAtMs - startedMs <= fastFailureMsMax) this.#outages.delete(registry);
+    if (reason === undefined || checkedAtMs - startedAtMs <= fastFailureMsMax) this.#outages.delete(registry);
     else this.#outages.set(registry, { reason, checkedAtMs, isChecking: false });
     return reason;
   }

@@ -19,7 +19,7 @@ export const imageBytesMax = 64 * 1024 ** 3;
  * layers. Smaller ones are unpacked once for each image, which is faster than linking all files below them
  * again.
  */
-const sharedBytesMin = 1024 * 1024;
+const sharedLayerBytesMin = 1024 * 1024;
 /**
  * A tree is the unpacked result of a list of layers. The image cache stores an image's final tree and the
  * tree that it is built on, which the image's next build probably shares.
@@ -66,7 +66,7 @@ interface UnpackedOptions {
 /** Returns the indexes of the layers after which a tree is stored: the last layer, and each large layer. */
 const retainedLayerIndexes = (layers: readonly Layer[]): number[] =>
   layers.flatMap(({ sizeBytes }, index) =>
-    index === layers.length - 1 || sizeBytes >= sharedBytesMin ? [index] : [],
+    index === layers.length - 1 || sizeBytes >= sharedLayerBytesMin ? [index] : [],
   );
 
 /**
@@ -158,9 +158,9 @@ export class UnpackedImages {
   ): Promise<UnpackedFile> {
     const { lowerTreeFolder, layers, layout, waitForBlob } = source;
     const root = `${stagingFolder}/rootfs`;
-    const used =
+    const lowerTreeSize =
       lowerTreeFolder === undefined ? undefined : await readRecord<UnpackedFile>(this.#world, `${lowerTreeFolder}/image.json`);
-    const { entries = 0, bytes = 0 } = used ?? {};
+    const { entries = 0, bytes = 0 } = lowerTreeSize ?? {};
     const budget = { entries: imageEntriesMax - entries, bytes: imageBytesMax - bytes };
     if (lowerTreeFolder !== undefined) await linkTree(this.#world, { from: `${lowerTreeFolder}/rootfs`, to: root });
     for (const layer of layers) {
@@ -179,7 +179,7 @@ export class UnpackedImages {
    * Protects an image's files from garbage collection as long as the container's folder exists. Rejects with
    * RuntimeError if they are gone.
    */
-  async use(root: string, containerDirectory: string): Promise<void> {
+  async markInUse(root: string, containerDirectory: string): Promise<void> {
     const folder = root.slice(0, root.lastIndexOf('/'));
     const name =
       createHash('sha256').update(containerDirectory).digest('hex').slice(0, 32) + this.#userSuffix;
@@ -202,28 +202,28 @@ export class UnpackedImages {
 
   async #isUsed(folder: string): Promise<boolean> {
     const { disk } = this.#world;
-    const users = `${folder}/users`;
+    const usersFolder = `${folder}/users`;
     let isUsed = false;
-    for (const name of (await disk.exists(users)) ? await disk.list(users) : []) {
+    for (const name of (await disk.exists(usersFolder)) ? await disk.list(usersFolder) : []) {
       const isFromThisNode = name.replace(/^[^@]*/, '') === this.#userSuffix;
-      const containerFolder = await readText(this.#world, `${users}/${name}`);
+      const containerFolder = await readText(this.#world, `${usersFolder}/${name}`);
       if (!isFromThisNode || (containerFolder !== undefined && (await disk.exists(containerFolder)))) isUsed = true;
-      else await disk.remove(`${users}/${name}`);
+      else await disk.remove(`${usersFolder}/${name}`);
     }
     return isUsed;
   }
 
   /**
-   * Removes the files that neither a container nor one of the `stored` images needs. With `includesLayouts`, also
+   * Removes the files that neither a container nor one of the `storedImages` images needs. With `includesLayouts`, also
    * removes unused images from OCI image layouts, which can be unpacked again.
    */
   async collectGarbage(
-    stored: readonly (readonly Layer[])[],
+    storedImages: readonly (readonly Layer[])[],
     { includesLayouts }: { readonly includesLayouts: boolean },
   ): Promise<void> {
     const { disk } = this.#world;
     const neededIds = new Set(
-      stored.flatMap((layers) => {
+      storedImages.flatMap((layers) => {
         const chainIds = chainIdsOf(layers);
         return layers.length === 0 ? ['empty'] : retainedLayerIndexes(layers).map((index) => chainIds[index]);
       }),

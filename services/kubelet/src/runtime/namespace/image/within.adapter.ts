@@ -22,7 +22,7 @@ const bytesOf = (path: string) => Buffer.from(path, 'latin1');
  * undefined if links form a cycle.
  */
 export async function hostPathInRoot(root: string, path: string): Promise<Buffer | undefined> {
-  const top = Buffer.from(root).toString('latin1');
+  const rootPath = Buffer.from(root).toString('latin1');
   const remainingParts = path.split('/').reverse();
   let resolvedParts: string[] = [];
   for (let symlinksFollowed = 0; remainingParts.length > 0; ) {
@@ -32,7 +32,7 @@ export async function hostPathInRoot(root: string, path: string): Promise<Buffer
       resolvedParts.pop();
       continue;
     }
-    const hostPath = [top, ...resolvedParts, part].join('/');
+    const hostPath = [rootPath, ...resolvedParts, part].join('/');
     const target = await readLinkTarget(hostPath);
     if (target === undefined) {
       resolvedParts.push(part);
@@ -43,7 +43,7 @@ export async function hostPathInRoot(root: string, path: string): Promise<Buffer
     if (target.startsWith('/')) resolvedParts = [];
     remainingParts.push(...target.split('/').reverse());
   }
-  return bytesOf([top, ...resolvedParts].join('/'));
+  return bytesOf([rootPath, ...resolvedParts].join('/'));
 }
 
 /** Resolves the symlinks of a path as the container would. The root '' means the host's root. */
@@ -77,7 +77,7 @@ async function readLinkTarget(path: string): Promise<string | undefined> {
  * Reads a text file of an image. Returns '' if it does not exist, is a pipe or
  * device, or is larger than 1 MiB.
  */
-export async function textWithin(root: string, path: string): Promise<string> {
+export async function readTextInRoot(root: string, path: string): Promise<string> {
   const hostPath = await hostPathInRoot(root, path);
   if (hostPath === undefined) return '';
   try {

@@ -43,7 +43,7 @@ const hexOctetsOf = (address: string) =>
  * Names the host end of a veth pair after the pod's address, within the 15 characters that an interface may
  * have.
  */
-const vethOf = (name: string, address: string) => `${name}${hexOctetsOf(address).slice(2).join('')}`;
+const vethNameOf = (name: string, address: string) => `${name}${hexOctetsOf(address).slice(2).join('')}`;
 
 /** Idempotent. */
 export async function setUpPodNetwork(world: World, network: PodNetwork): Promise<void> {
@@ -112,12 +112,12 @@ export async function attachPod(
   }: { readonly pid: number; readonly address: string; readonly ipv6?: string | undefined },
 ): Promise<void> {
   const mac = ['0a', '58', ...hexOctetsOf(address)].join(':');
-  const args = [vethOf(name, address), String(pid), mac, address, gatewayOf(podCidr)];
+  const args = [vethNameOf(name, address), String(pid), mac, address, gatewayOf(podCidr)];
   await runScriptFile(world, 'network-attach.sh', args, `network of ${address}`);
   if (ipv6Cidr !== undefined && ipv6 !== undefined)
     await attachPodIpv6(
       world,
       { name, podCidr: ipv6Cidr },
-      { veth: vethOf(name, address), pid, address: ipv6 },
+      { veth: vethNameOf(name, address), pid, address: ipv6 },
     );
 }

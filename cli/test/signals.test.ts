@@ -27,7 +27,7 @@ t.test('a command cleans up after each termination signal', async (t) => {
   t.equal(outcomeOf(`${handler} s.outputFailed(1)`), 'handled 0');
   t.equal(outcomeOf('s.outputFailed(1)'), 'clean 1');
   t.equal(
-    outcomeOf("await s.uninterrupted(() => send('SIGTERM').then(() => say('done'))); say('more')"),
+    outcomeOf("await s.deferSignals(() => send('SIGTERM').then(() => say('done'))); say('more')"),
     'done clean SIGTERM',
   );
 });

@@ -371,7 +371,7 @@ t.test('only a Compose cluster that replaces a lost cluster adopts the version o
   t.equal(minorAfterRestore('1.36-lenient', 'new'), 34);
   t.equal(minorAfterRestore('1.36-lenient', 'old'), 36, 'its own backup from before an upgrade');
   t.equal(minorAfterRestore('1.36', 'new'), 36, 'an explicitly chosen version is kept');
-  t.equal(minorAfterRestore('1.36-lenient', 'new', false), 36, 'processes');
+  t.equal(minorAfterRestore('1.36-lenient', 'new', false), 36, "a cluster of host processes keeps its version");
   keys.put('/kubelab/format', encodeFormatRecord(37));
   t.throws(() => minorAfterRestore('1.36-lenient', 'new'), /start it with KUBELAB_KUBERNETES_VERSION=1.37/);
   await writeCluster(world, cluster);

@@ -164,9 +164,9 @@ t.test('the etcd replacement exits when the test suite that started it is killed
   const url = `http://127.0.0.1:${await findFreePort()}`;
   const etcdCommand = [join(assetsFolder, 'etcd'), `--listen-client-urls=${url}`, `--data-dir=${home}/etcd`];
   const suite = spawn('/bin/sh', ['-c', '"$@" & wait', 'sh', ...etcdCommand], { stdio: 'ignore' });
-  await waitUntil('etcd answers', () => isHealthy(`${url}/health`));
+  await waitUntil("etcd is healthy", () => isHealthy(`${url}/health`));
   suite.kill('SIGKILL');
-  await waitUntil('etcd has ended', async () => !(await isHealthy(`${url}/health`)));
+  await waitUntil("etcd has exited", async () => !(await isHealthy(`${url}/health`)));
 });
 
 t.test('the command prefers an installed kubectl, and overwrites no other program', async (t) => {

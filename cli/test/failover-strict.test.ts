@@ -94,34 +94,34 @@ const forSeconds =
 
 /** `outcome` is the expected verdict, followed by the names of the violated rules. */
 const verdictCases: readonly [name: string, fault: string, model: ApplicationModel, outcome: string][] = [
-  ['half of the requests fail until the healing', 'freeze', { failsWhen: whileActive }, 'FAILED recovers'],
+  ["errors that last until the fault is healed fail the test", 'freeze', { failsWhen: whileActive }, 'FAILED recovers'],
   [
-    'an outage limit does not excuse that',
+    "an outage limit does not excuse errors that last until healing",
     'freeze',
     { failsWhen: whileActive, testFields: { expect: { outage: '5s' } } },
     'FAILED recovers',
   ],
   [
-    'nor does a short duration',
+    "a short fault duration does not excuse errors that last until healing",
     'freeze',
     { failsWhen: whileActive, suite: { duration: '10s' } },
     'FAILED recovers',
   ],
   [
-    'a released file is only marked',
+    "a non-strict test passes, but reports that it would fail with --strict",
     'freeze',
     { failsWhen: whileActive, testFields: { strict: false } },
     'passed (--strict: fails) recovers',
   ],
   [
-    'a short fault decides nothing',
+    "a short fault in a non-strict test leaves the strict verdict undecided",
     'freeze',
     { failsWhen: whileActive, suite: { duration: '10s' }, testFields: { strict: false } },
     'passed (--strict: undecided) decided',
   ],
-  ['a slow recovery', 'freeze', { failsWhen: forSeconds(80) }, 'FAILED recovers'],
+  ["a recovery after 80 s fails the test", 'freeze', { failsWhen: forSeconds(80) }, 'FAILED recovers'],
   [
-    'a recovery limit allows it',
+    "a recovery after 80 s passes with a recovery limit of 90 s",
     'freeze',
     { failsWhen: forSeconds(80), testFields: { expect: { recovery: '90s' } } },
     'passed',
@@ -160,13 +160,13 @@ const verdictCases: readonly [name: string, fault: string, model: ApplicationMod
     'FAILED no-errors',
   ],
   [
-    'a general outage limit keeps that rule',
+    "a general outage limit does not allow errors",
     'api-outage',
     { failsWhen: forSeconds(2), testFields: { expect: { outage: '5s' } } },
     'FAILED no-errors',
   ],
   [
-    'a limit for the fault replaces it',
+    "an outage limit for this specific fault allows errors",
     'api-outage',
     { failsWhen: forSeconds(2), testFields: { expect: { 'api-outage': { outage: '5s' } } } },
     'passed',

@@ -161,8 +161,8 @@ const problemCases: readonly (readonly [title: string, to: string, Partial<Conne
   ['another protocol', 'service/db:80/udp', {}, /the Service has no port 80\/UDP: 80\/TCP/],
   ['no endpoints', 'svc/db', { slices: [] }, /no running pod has the Service's labels app=db/],
   ['endpoints that are not ready', 'svc/db', { slices: [unreadySlice] }, /the pod is not ready, so the Service/],
-  ['an alias', 'svc/db:80', { services: [externalNameService] }, /the Service is a DNS alias of db\.example\.org/],
-  ['a pod that has ended', 'pod/old-0:80', {}, /the pod is not running: its phase is Succeeded/],
+  ["an ExternalName Service", 'svc/db:80', { services: [externalNameService] }, /the Service is a DNS alias of db\.example\.org/],
+  ["a completed pod", 'pod/old-0:80', {}, /the pod is not running: its phase is Succeeded/],
   ['a port name that no container has', 'pod/db-0:grpc', {}, /no container of the pod has a port named grpc/],
 ];
 t.test('the result also reports problems other than NetworkPolicies', async (t) => {

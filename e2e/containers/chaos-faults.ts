@@ -62,13 +62,13 @@ const commandTests = selectedFaults.map(
         await kubectl.result(['create', 'configmap', `after-${id}`]);
         return (await listNames(kubectl, 'configmaps')).has(`after-${id}`);
       };
-      await until('a write goes through', tryWrite, { timeoutMs: waitTimeoutMs });
+      await until("a write succeeds", tryWrite, { timeoutMs: waitTimeoutMs });
     },
   }),
 );
 
 const apiFaultTest: ClusterTest = {
-  title: 'a fault of the API fails one request, at whichever apiserver',
+  title: "an API fault with --count=1 fails exactly one request, on any apiserver",
   run: async (t, { kubelab, kubectl }) => {
     const conflictArgs = ['api', 'fail', '--code=409', '--verbs=create', '--object-name=unlucky', '--count=1'];
     const { id } = JSON.parse(await kubelab('chaos', 'inject', ...conflictArgs, '-o', 'json'));
@@ -81,7 +81,7 @@ const apiFaultTest: ClusterTest = {
 };
 
 const faultObjectsTest: ClusterTest = {
-  title: 'faults of every kind as API objects at once; after healing the verdict is clean',
+  title: "Fault objects of every kind can be active at once, and leave no violations after healing",
   run: async (t, cluster) => {
     const { kubectl } = cluster;
     const { code, stderr } = await kubectl.result(['apply', '-f', '-'], faultObjects);
@@ -92,7 +92,7 @@ const faultObjectsTest: ClusterTest = {
         phases.filter((phase) => phase === 'Injected' || phase === 'Healed').length === faultNames.length
       );
     };
-    await until('all are in force, or over', areInjected, { timeoutMs: waitTimeoutMs, everyMs: 500 });
+    await until("all faults are injected or healed", areInjected, { timeoutMs: waitTimeoutMs, everyMs: 500 });
     await kubectl('delete', 'faults', '--all', '--timeout=90s');
     await cluster.untilReady();
     await untilEchoRuns(cluster);
@@ -107,7 +107,7 @@ const faultObjectsTest: ClusterTest = {
 export const chaosFaultTests: readonly ClusterTest[] = [...commandTests, apiFaultTest, faultObjectsTest];
 
 const contractTest: ClusterTest = {
-  title: 'node faults and pod faults keep their contract',
+  title: "node faults and pod faults have their specified effects",
   run: async (t, cluster) => {
     await startServer(cluster, 'client', 'node-1');
     await Promise.all(

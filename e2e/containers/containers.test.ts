@@ -114,7 +114,7 @@ t.test('containers killed in the tour appear as incidents, with pod logs and res
   t.strictSame(mainStepKindsOf(incident), nodeFailureSteps);
   // Kills that follow each other within half a second share an incident.
   t.match((await listIncidents(cluster)).map(({ title }) => title).join('\n'), /etcd-raft-\d \(the leader\)/);
-  await until('the first terminal tells it', async () => readUpOutput().includes(`Incident ${incident.id}: `), {
+  await until("`docker compose up` prints the incident", async () => readUpOutput().includes(`Incident ${incident.id}: `), {
     timeoutMs: waitTimeoutMs,
   });
   nodeLoss = { id: incident.id, traces: await readNodeLossRecords(cluster, incident.id) };
@@ -189,7 +189,7 @@ t.test('the state is the same after all containers have exited and started', asy
     t.strictSame(await listNames(cluster.kubectl, 'configmaps'), configMapsBefore, `after ${stopCommand}`);
     await untilEchoRuns(cluster);
     const responds = async () => (await curl('http://127.0.0.1:30080/')).code === 200;
-    await until('the NodePort answers', responds, { timeoutMs: waitTimeoutMs });
+    await until("the NodePort responds", responds, { timeoutMs: waitTimeoutMs });
     const readLossRecords = () => readNodeLossRecords(cluster, nodeLoss?.id ?? 0);
     const traces = await until('history-0 has read its archive', readLossRecords, { timeoutMs: waitTimeoutMs });
     t.has(traces, nodeLoss?.traces, 'the history of the lost node is kept');

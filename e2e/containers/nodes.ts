@@ -41,7 +41,7 @@ function fetchFromPod({ kubectl }: ComposeCluster, pod: string, url: string): Pr
 }
 
 const isolationTest: ClusterTest = {
-  title: "containers start under Docker's seccomp filter, also with namespaces that runc does not make",
+  title: "containers run under Docker's seccomp filter, also with shared PIDs or a user namespace",
   run: async (t, cluster) => {
     await startPods(t, cluster, {
       plain: { containers: [echoContainer] },
@@ -72,7 +72,7 @@ const limitsTest: ClusterTest = {
 };
 
 const networkTest: ClusterTest = {
-  title: 'pods keep their addresses among each other, and reach other networks as their node',
+  title: "pod-to-pod traffic keeps its source IP, and outbound traffic is masqueraded as the node",
   run: async (t, cluster) => {
     const externalServer = createServer((request, response) => void response.end(request.socket.remoteAddress));
     await new Promise<void>((resolve) => externalServer.listen(0, `${cluster.subnetPrefix}.1`, resolve));
@@ -108,7 +108,7 @@ const podFaultsTest: ClusterTest = {
       far: { nodeName: 'node-2', containers: [echoContainer] },
     });
     const url = `http://${await readPodField(cluster, 'far', 'status.podIP')}:8080`;
-    const untilResponds = () => until('far answers', () => fetchFromPod(cluster, 'near', url), waitOptions);
+    const untilResponds = () => until("the pod `far` responds", () => fetchFromPod(cluster, 'near', url), waitOptions);
     const withFault = async (faultArgs: readonly string[], check: () => Promise<unknown>) => {
       const { id, warnings } = JSON.parse(await cluster.kubelab('chaos', 'inject', ...faultArgs, '-o', 'json'));
       t.comment(`${faultArgs.join(' ')}: ${warnings.join('; ') || 'no warnings'}`);
@@ -129,7 +129,7 @@ const podFaultsTest: ClusterTest = {
 };
 
 const imagesTest: ClusterTest = {
-  title: 'all nodes have the images that kubelab loads and pulls, from a container and from the machine',
+  title: "loaded and pulled images reach all nodes, whether the CLI runs on the host or in a container",
   run: async (t, cluster) => {
     const layoutFolder = mkdtempSync(join(tmpdir(), 'kubelab-layout-'));
     t.teardown(() => rmSync(layoutFolder, { recursive: true }));
@@ -156,7 +156,7 @@ const imagesTest: ClusterTest = {
 };
 
 const registryConfigTest: ClusterTest = {
-  title: "certs.d is the user's folder, and errors name it as the user does",
+  title: "certs.d is owned by the user, and errors show its host path",
   run: async (t, cluster) => {
     const folder = join(cluster.dataFolder, 'certs.d');
     t.equal(statSync(folder).uid, statSync(join(cluster.checkout, 'docker-compose.yml')).uid);
@@ -173,7 +173,7 @@ const registryConfigTest: ClusterTest = {
 };
 
 const nodeFailureTest: ClusterTest = {
-  title: "pods survive their kubelet, but end with their node's container and with their machine",
+  title: "pods survive a kubelet crash, but restart after the node or machine container goes down",
   run: async (t, cluster) => {
     await startPods(t, cluster, {
       victim: { nodeName: 'node-2', containers: [echoContainer] },
@@ -184,7 +184,7 @@ const nodeFailureTest: ClusterTest = {
       const hasRestartCount = async () =>
         (await readPodField(cluster, 'victim', 'status.containerStatuses.0.restartCount')) === restarts;
       await until(`the pod has ${restarts} restarts`, hasRestartCount, waitOptions);
-      await until('it answers', () => fetchFromPod(cluster, 'witness', url), waitOptions);
+      await until("the pod responds", () => fetchFromPod(cluster, 'witness', url), waitOptions);
       await cluster.untilReady();
     };
     const listProcesses = async (service: string) =>

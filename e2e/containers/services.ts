@@ -61,7 +61,7 @@ async function findIngressNode({ kubectl }: ComposeCluster): Promise<number> {
 /** The first test creates the objects, and the last deletes them. 30080 and 30081 must be free. */
 export const serviceTests: readonly ClusterTest[] = [
   {
-    title: 'NodePorts, load balancers and the Ingress answer at 127.0.0.1',
+    title: "NodePorts, load balancers and the Ingress respond at 127.0.0.1",
     run: async (t, cluster) => {
       await cluster.kubectl('create', 'namespace', namespace);
       await kubectl(cluster, 'apply', '-f', join(cluster.checkout, 'examples/echo.yaml'));
@@ -79,9 +79,9 @@ export const serviceTests: readonly ClusterTest[] = [
       await kubectl(cluster, 'create', 'service', 'nodeport', 'far', '--tcp=80', '--node-port=32000');
       await kubectl(cluster, 'create', 'ingress', 'web', '--rule=/*=echo:80');
       await kubectl(cluster, 'rollout', 'status', 'deployment/echo');
-      await untilServed(cluster, 'at all', waitTimeoutMs);
+      await untilServed(cluster, "initially", waitTimeoutMs);
       await until(
-        'the trace has the whole way of a connection and of a request',
+        "the trace shows every hop of a connection and of a request",
         async () => {
           for (const port of [echoPort, ingressPort]) await sendRequest(cluster, port);
           const traceOutput = await cluster.kubelab(
@@ -125,7 +125,7 @@ export const serviceTests: readonly ClusterTest[] = [
     }),
   ),
   {
-    title: 'Services answer while the machine of the Ingress is disconnected',
+    title: "Services respond while the node that serves the Ingress is disconnected",
     run: async (t, cluster) => {
       const nodeNumber = await findIngressNode(cluster);
       const container = await cluster.containerIdOf(`machine-${nodeNumber}`);
@@ -140,7 +140,7 @@ export const serviceTests: readonly ClusterTest[] = [
     },
   },
   {
-    title: 'Services answer while the machine of the Ingress is dead',
+    title: "Services respond while the node that serves the Ingress is down",
     run: async (t, cluster) => {
       t.teardown(async () => {
         await kubectl(cluster, 'delete', 'services,ingresses', '--all');

@@ -37,17 +37,17 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
     0,
     /1 passed/,
   ],
-  ['never healthy', { client: { http: 'http://web/missing' } }, 1, /not healthy before.*status 404/s],
-  ['silent', { client: scriptContainer(`setInterval(() => {}, 100); ${exitOnSigterm(0)}`) }, 1, /reported nothing/],
-  ['exits early', { client: scriptContainer("console.log('goodbye')") }, 1, /exited with code 0 before.*goodbye/s],
+  ["a client that never becomes healthy", { client: { http: 'http://web/missing' } }, 1, /not healthy before.*status 404/s],
+  ["a client that reports nothing", { client: scriptContainer(`setInterval(() => {}, 100); ${exitOnSigterm(0)}`) }, 1, /reported nothing/],
+  ["a client that exits early", { client: scriptContainer("console.log('goodbye')") }, 1, /exited with code 0 before.*goodbye/s],
   [
-    'ignores SIGTERM',
+    "a client that ignores SIGTERM",
     { client: { job: makeClientJob(`${reportOkScript} process.on('SIGTERM', () => {})`) } },
     1,
     /hung or ignored/,
   ],
   [
-    'judged by its exit code, with a password in its output',
+    "a client that prints a password and exits with an error",
     {
       client: {
         ...scriptContainer(`console.log('tried', process.env.PASSWORD); setTimeout(process.exit, 15000, 7)`),
@@ -59,14 +59,14 @@ const cases: readonly (readonly [name: string, fields: object, code: number, out
     1,
     /exited with code 7\n.*tried (?!hunter2)/s,
   ],
-  ['deletes nothing', { steps: [{ delete: 'pod/missing' }] }, 1, /Pod missing does not exist/],
+  ["a step that deletes a missing pod", { steps: [{ delete: 'pod/missing' }] }, 1, /Pod missing does not exist/],
   [
-    'cuts no traffic',
+    "a partition that affects no traffic",
     { steps: [{ fault: { kind: 'podPartition', from: 'app=web', to: 'app=web', duration: '1s' } }] },
     1,
     /hit nothing/,
   ],
-  ['cannot start', { client: { ...baseScenario.client, node: 'node-9' } }, 3, /setup failed.*node-9/],
+  ["a client on a nonexistent node", { client: { ...baseScenario.client, node: 'node-9' } }, 3, /setup failed.*node-9/],
 ];
 
 export async function checkGuards(t: Test): Promise<void> {

@@ -29,6 +29,6 @@ export async function runGuideStep(shell: GuideShell, step: Step, command = step
     throw new Error(`'${command}' ended with ${code}; ${difference ?? 'its output is right'}:\n${output}`);
   };
   if (readOnlyCommand.test(step.command))
-    await until('the guide is right', attempt, { timeoutMs: retryMsMax });
+    await until("the output matches the guide", attempt, { timeoutMs: retryMsMax });
   else await attempt();
 }

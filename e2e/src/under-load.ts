@@ -25,15 +25,15 @@ export async function measureFaultUnderLoad(cluster: TestCluster, namePrefix: st
   const requests = startHttpLoad(echoUrl);
   await sleep(500);
   const faultAtMs = await injectFault();
-  await until('writes go on', async () => measureOutageMs(writes, faultAtMs) < waitTimeoutMs, {
+  await until("writes succeed again", async () => measureOutageMs(writes, faultAtMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
-  await until('requests go on', async () => measureOutageMs(requests, faultAtMs) < waitTimeoutMs, {
+  await until("requests succeed again", async () => measureOutageMs(requests, faultAtMs) < waitTimeoutMs, {
     timeoutMs: waitTimeoutMs,
   });
   await sleep(500);
   await Promise.all([writes.stop(), requests.stop()]);
-  const storedNames = await until('the list is answered', () => listNames(kubectl, 'configmaps'), {
+  const storedNames = await until("the ConfigMaps can be listed", () => listNames(kubectl, 'configmaps'), {
     timeoutMs: waitTimeoutMs,
   });
   const lostWrites = writes.attempts

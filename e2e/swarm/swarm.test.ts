@@ -143,7 +143,7 @@ async function untilWritesSucceed(writers: ReadonlyMap<Machine, Load>, runningMa
 
 async function findLostWrites(writers: ReadonlyMap<Machine, Load>, machine: Machine): Promise<string[]> {
   const acknowledgedWrites = [...writers.values()].flatMap(({ attempts }) => attempts.filter(({ ok }) => ok));
-  const list = await until('the list is answered', () => callApi(machine, configMapsPath), waitOptions);
+  const list = await until("the ConfigMaps can be listed", () => callApi(machine, configMapsPath), waitOptions);
   const storedNames = new Set(list.items().map((item) => item.at('metadata.name')));
   return acknowledgedWrites.map(({ what }) => what).filter((name) => !storedNames.has(name));
 }
@@ -207,7 +207,7 @@ for (const victim of machines.toReversed().filter(({ number }) => !isBrief || nu
     t.strictSame(await findLostWrites(writers, survivor), [], 'the other machines have every acknowledged write');
     // Swarm's own election can outlast kubelab's whole recovery: each round takes 10 to 20 s.
     const listNodes = () => survivor.run('docker', 'node', 'ls');
-    t.match(await until('Swarm answers', listNodes, waitOptions), /Leader/, 'Swarm has a leader');
+    t.match(await until("Swarm responds", listNodes, waitOptions), /Leader/, 'Swarm has a leader');
 
     const bootedAtMs = performance.now();
     await victim.boot();

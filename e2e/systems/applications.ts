@@ -127,7 +127,7 @@ async function query(session: Session, name: string, statement: string): Promise
 
 async function assertNginx(t: Test, session: Session): Promise<void> {
   await session.kubectlWait('rollout', 'status', 'deployment/nginx');
-  const response = await until('nginx answers', () => curl('http://127.0.0.1:30081/'), { timeoutMs });
+  const response = await until("nginx responds", () => curl('http://127.0.0.1:30081/'), { timeoutMs });
   t.strictSame(response, { code: 200, body: 'Welcome to nginx!\n' }, 'nginx behind its Service');
 }
 
@@ -135,7 +135,7 @@ async function assertPodLister(t: Test, { kubectl }: Session): Promise<void> {
   const podArgs = ['--namespace=restricted', 'pod/lister'];
   const terminalPhase = async () =>
     /Succeeded|Failed/.exec(await kubectl('get', ...podArgs, '-o=jsonpath={.status.phase}'))?.[0];
-  t.equal(await until('the restricted pod ends', terminalPhase, { timeoutMs }), 'Succeeded');
+  t.equal(await until("the restricted pod terminates", terminalPhase, { timeoutMs }), 'Succeeded');
   const logs = await kubectl('logs', ...podArgs);
   t.match(logs, /^100\n.*CapBnd:\s+0+\n.*NoNewPrivs:\s+1\nSeccomp:\s+2\n/s, 'the pod is restricted');
   t.match(logs, /"kind": ?"PodList".*"name": ?"lister"/s, 'the pod can list pods');

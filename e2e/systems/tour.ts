@@ -40,7 +40,7 @@ export async function assertBasicWorkflow(t: Test, session: Session): Promise<vo
   await kubectl('run', 'greeter', `--image=${session.registry}/greeter`, '--labels=app=greeter');
   await session.kubectlWait('rollout', 'status', 'deployment/echo');
   const allRespond = async () => (await findRespondingPods('http://127.0.0.1:30080/', 6)).size === 3;
-  t.ok(await until('three pods answer', allRespond, { timeoutMs }), 'each pod responds through the Service');
+  t.ok(await until("three pods respond", allRespond, { timeoutMs }), 'each pod responds through the Service');
 
   await session.kubectlWait('wait', '--for=condition=Ready', 'pod/greeter');
   const logs = await until('the pod logs', async () => (await kubectl('logs', 'greeter')) || undefined, {
@@ -100,7 +100,7 @@ export async function assertNothingIsLeft(t: Test, { kubeconfig }: Session): Pro
     throw new Error(otherPids.map((pid) => readText(`/proc/${pid}/cmdline`).replaceAll('\0', ' ')).join('\n'));
   };
   t.ok(
-    await until('all processes have ended', hasNoOtherProcess, { timeoutMs: 30_000 }),
+    await until("all processes have exited", hasNoOtherProcess, { timeoutMs: 30_000 }),
     'down leaves no process',
   );
   t.notOk(existsSync(dirname(kubeconfig)), 'down leaves no file');

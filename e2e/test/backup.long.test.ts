@@ -127,12 +127,12 @@ t.test('watches, controllers and kubelets resynchronize after a restore', { time
   t.notOk(await hasConfigMap('lost'));
   t.ok((await getResourceVersion('kept')) > versionBeforeRestore, 'resourceVersions grow, even for restored objects');
   await until(
-    'the watch is told to list again',
+    "the watch expires",
     async () => /Expired|too old/.test(JSON.stringify(watch.output())),
     waitOptions,
   );
   await until(
-    'the kubelets follow',
+    "the kubelets run only the restored pods",
     async () => (await isSleepRunning('36001')) && !(await isSleepRunning('36002')),
     waitOptions,
   );
@@ -148,7 +148,7 @@ t.test('concurrent restores are rejected, and a killed restore can be run again'
   const versionBeforeRestore = await getResourceVersion('kept');
   const firstRestore = cluster.kubelabInBackground('restore', backupPath, '--yes');
   t.teardown(() => firstRestore.stop());
-  await until('the old store has ended', async () => firstRestore.output().stderr.includes('replace the data'), {
+  await until("the old etcd members have stopped", async () => firstRestore.output().stderr.includes('replace the data'), {
     ...waitOptions,
     everyMs: 5,
   });
@@ -207,7 +207,7 @@ t.test(
     t.equal(statSync(testFilePath(newCluster)).mode & 0o777, 0o640);
     const { clusterIP, ports } = propertiesOf((await kubectl.json('get', 'service', 'echo')).at('spec'));
     await until(
-      'the Service answers',
+      "the Service responds",
       async () => (await fetch(`http://${clusterIP}:${valueAt(ports, 0, 'port')}/`)).ok,
       waitOptions,
     );

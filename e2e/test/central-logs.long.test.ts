@@ -163,7 +163,7 @@ t.test('no line is lost or repeated when history-0 is down and the kubelet is ki
   process.kill(pid ?? Number.NaN, 'SIGKILL');
   await cluster.kubelab('start', 'history-0');
   await until(
-    'the node has handed over its logs',
+    "the node has delivered the logs of deleted pods",
     async () => listNodeFolder('logs/removed').length === 0,
     waitOptions,
   );

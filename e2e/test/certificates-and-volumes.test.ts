@@ -135,7 +135,7 @@ t.test('a PVC gets a volume on the node of its pod, and the data survive the pod
   await kubectl('delete', 'pod', 'reader');
   await kubectl('delete', 'pvc', 'data');
   await until(
-    'claim and volume are gone',
+    "the PVC and the PV are deleted",
     async () => (await kubectl('get', 'pvc,pv', '-o', 'name')) === '',
     { timeoutMs: 60_000 },
   );

@@ -62,7 +62,7 @@ t.test('all kinds of faults can be active at once, and deleting their objects he
   await eventually('the fault with a schedule is injected again', async () => {
     return (await getStatusField('pods', 'injections')) === '2';
   });
-  await eventually('the status has the hits', async () => Number(await getStatusField('api', 'hits')) > 0);
+  await eventually("the status counts the affected requests", async () => Number(await getStatusField('api', 'hits')) > 0);
   t.match(await kubectl('get', 'faults'), /NAME\s+KIND\s+TARGET\s+PHASE\s+INJECTIONS\s+HITS\s+AGE/);
   t.match(await kubectl('get', 'events', '--field-selector', 'reason=Injected'), /fault\/partition/);
   t.match(await cluster.kubelab('trace', 'fault/partition'), /status\.phase .*Injected/, 'fault is traced');
@@ -91,7 +91,7 @@ t.test('a restarted chaos engine still heals faults, and reapplies them to a res
   await eventually('node-2 is resumed', () => inspector.isInState('node-2', 'running'));
   // The command may get no response, because it kills the engine that should respond.
   await cluster.kubelabResult('chaos', 'inject', 'kill', 'chaos-0');
-  await eventually('the engine heals', async () => {
+  await eventually("`chaos heal` succeeds", async () => {
     return (await cluster.kubelabResult('chaos', 'heal')).code === 0;
   });
   t.strictSame(await inspector.faultyComponents(), []);

@@ -434,7 +434,7 @@ t.test('exec, attach, logs and port forwarding work', async (t) => {
     false,
   );
   attachInput.write('hello\n');
-  await until('the container answers', async () => attachText().includes('got hello'), {
+  await until("the container responds", async () => attachText().includes('got hello'), {
     timeoutMs: waitTimeoutMs,
   });
   await until('the line is logged', async () => logText().includes('got hello'), {

@@ -49,7 +49,7 @@ t.test('a Service distributes connections over its pods, at its ClusterIP and it
     timeoutMs: waitTimeoutMs,
   });
   t.strictSame(await findRespondingPods(clusterIpUrl, 12), podNames, 'ClusterIP');
-  await until('the NodePort answers', async () => (await curl(echoUrl)).code === 200, {
+  await until("the NodePort responds", async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
   t.strictSame(await findRespondingPods(echoUrl, 12), podNames, 'NodePort');

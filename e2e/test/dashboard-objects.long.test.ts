@@ -292,7 +292,7 @@ t.test('logs can be followed and searched; a command runs in a terminal', { time
 
   await apply(crashingPod);
   await navigate('#/objects/pods/default/restless?tab=logs');
-  await until('lines of a later run appear', async () => (await countLines()) > 1, waitOptions);
+  await until("lines from the restarted container appear", async () => (await countLines()) > 1, waitOptions);
   await navigate('#/objects/pods/default/db-0');
 
   await page.getByRole('tab', { name: 'Terminal' }).click();

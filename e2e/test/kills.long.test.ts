@@ -26,7 +26,7 @@ t.test('the cluster starts and serves the example', async (t) => {
   const kubectl = cluster.kubectl();
   await kubectl('apply', '-f', echoManifest);
   t.equal((await untilPodsReady(kubectl, 3)).length, 3);
-  await until('the NodePort answers', async () => (await curl(echoUrl)).code === 200, {
+  await until("the NodePort responds", async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
 });
@@ -42,7 +42,7 @@ const victims: readonly { title: string; findName: () => Promise<string> }[] = [
     findName: async () => (await cluster.waitForRole('controller-manager', 'active')).name,
   },
   { title: 'a kube-proxy', findName: async () => 'kube-proxy-1' },
-  { title: 'the endpoint', findName: async () => 'endpoint-0' },
+  { title: "the API load balancer", findName: async () => 'endpoint-0' },
 ];
 
 for (const [index, { title, findName }] of victims.entries()) {
@@ -146,7 +146,7 @@ t.test('pods of a node that goes down move to the other node', async (t) => {
     async () => (await listReadyPods(kubectl)).filter((pod) => pod.node !== node).length === 3,
     { timeoutMs: 120_000 },
   );
-  await until('the Service answers', async () => (await curl(echoUrl)).code === 200, {
+  await until("the Service responds", async () => (await curl(echoUrl)).code === 200, {
     timeoutMs: waitTimeoutMs,
   });
   const incident = await waitForIncident(cluster, node);

@@ -55,7 +55,7 @@ type Machine = Awaited<ReturnType<typeof createMachine>>;
 async function runExample({ kubelab, runInside }: Machine): Promise<string> {
   await kubelab('kubectl', 'apply', '-f', join(root, 'examples/echo.yaml'));
   return until(
-    'a pod answers',
+    "a pod responds",
     () => runInside('curl', '-fsS', '--noproxy', '*', '-m', '5', 'http://127.0.0.1:30080/'),
     { timeoutMs },
   );
@@ -95,7 +95,7 @@ privilegedTest("without forwarding, root's cluster has a network of its own, and
   const downRemovesCgroup = async () =>
     (await kubelab('down')).code === 0 &&
     ['', '/memory'].every((controllerPath) => !existsSync(`/sys/fs/cgroup${controllerPath}/${cgroupName}`));
-  t.ok(await until('down removes the control group of the killed cluster', downRemovesCgroup, { timeoutMs }));
+  t.ok(await until("down removes the cgroup of the killed cluster", downRemovesCgroup, { timeoutMs }));
 });
 
 privilegedTest("without SYS_ADMIN, root's cluster runs in a user namespace", async (t) => {

@@ -61,7 +61,7 @@ async function removeCgroup(): Promise<void> {
     for (const folder of folders) if (existsSync(folder)) rmdirSync(folder);
     return true;
   };
-  await until('the control group is removed', remove, { timeoutMs });
+  await until("the cgroup is removed", remove, { timeoutMs });
   delegatedCgroup = '';
 }
 
@@ -199,7 +199,7 @@ t.test('an ordinary user can run real containers', async (t) => {
 
   assert.equal((await kubectl.result(['apply', '-f', '-'], manifest)).code, 0);
   await kubectl('wait', '--for=condition=Ready', 'pod/web', '--timeout=40s');
-  const response = await until('the NodePort answers', () => curl(`http://127.0.0.1:${nodePort}/`), {
+  const response = await until("the NodePort responds", () => curl(`http://127.0.0.1:${nodePort}/`), {
     timeoutMs,
   });
   const hasSingleUid = startResult.stderr.includes('images that switch users');
@@ -216,7 +216,7 @@ t.test('an ordinary user can run real containers', async (t) => {
   }
   const reasonJsonPath = 'jsonpath={.status.containerStatuses[0].state.terminated.reason}';
   const getTerminationReason = async () => (await kubectl('get', 'pod/hungry', '-o', reasonJsonPath)) || undefined;
-  t.equal(await until('its memory limit ends a pod', getTerminationReason, { timeoutMs }), 'OOMKilled');
+  t.equal(await until("the pod is killed for exceeding its memory limit", getTerminationReason, { timeoutMs }), 'OOMKilled');
   t.match(await kubectl('logs', 'web'), 'started');
   const ipv6 = await kubectl('get', 'service', 'web', '-o=jsonpath={.spec.clusterIPs[1]}');
   t.match(ipv6, /^fd6b:/);

@@ -89,7 +89,7 @@ t.test("upstream components join as standbys, and take over when kubelab's compo
   await runOnEach(builtInInstances, 'pause');
   await Promise.all(componentKinds.map((kind) => untilActive(kind, /-2$/)));
   t.equal(
-    await until('`which` answers', () => cluster.kubelab('which', 'active', 'scheduler'), waitOptions),
+    await until("`kubelab which` succeeds", () => cluster.kubelab('which', 'active', 'scheduler'), waitOptions),
     'scheduler-2\n',
   );
   await runOnEach(builtInInstances, 'kill', '--no-wait');

@@ -131,7 +131,7 @@ t.test('kubeadm makes and lists tokens; a kubelet may renew its certificate', as
   t.match(await kubeadmToken('list'), new RegExp(`^(?=[^]*${tokenId}\\.)(?=[^]*made by kubelab join-command)`));
   const getClusterInfo = () => kubectl('get', '-n', 'kube-public', 'configmap', 'cluster-info', '-o', 'yaml');
   await until(
-    'the map is signed',
+    "the cluster-info ConfigMap is signed",
     async () => (await getClusterInfo()).includes(`jws-kubeconfig-${tokenId}`),
     waitOptions,
   );

@@ -26,7 +26,7 @@ async function listComponentNames(kind: string): Promise<string[]> {
 /** Waits for the result of the consistency checker (`kubelab verdict`), and stops the checker. */
 async function finishVerdict(): Promise<string> {
   const { state } = await until(
-    'the verdict has decided',
+    "the consistency checker has a result",
     async () => {
       const verdict = JSON.parse((await cluster.kubelabResult('verdict', '-o', 'json')).stdout);
       return verdict.state !== 'watching' && verdict;
@@ -134,7 +134,7 @@ t.test(
     await cluster.up('--config', dataPathOf('cluster.yaml'));
     await kubectl('delete', 'poddisruptionbudget', 'echo');
     await until(
-      'no change is left',
+      "all membership changes are complete",
       async () => !/ is (leaving|joining|being)/.test(await getStatusOutput()),
       waitOptions,
     );

@@ -59,7 +59,7 @@ async function readReplayLink(page: Page): Promise<unknown> {
 const replayLink = await recordRunInNodeJs();
 t.teardown(() => site.close());
 
-t.test('Chromium', async (t) => {
+t.test("Chromium replays a link, rewinds, and keeps the cluster across a reload", async (t) => {
   const browser = await launchChromium();
   t.teardown(() => browser.close());
   const page = await browser.newPage({ reducedMotion: 'reduce' });

@@ -38,7 +38,7 @@ t.test('the topology and the navigation fit on a projector and on a phone, with 
   for (const { selectors, ...screen } of screens) {
     await page.setViewportSize(screen);
     await until(
-      'the drawing fits its frame',
+      "the diagram fits its frame",
       async () => {
         const [frame, canvas] = await Promise.all(
           ['.plane', 'canvas'].map((part) => page.locator(part).boundingBox()),
@@ -120,7 +120,7 @@ t.test(
     t.match(traceOutput, /client > endpoint-0 > apiserver-\d/);
     await page.getByTitle('List all links').click();
     await until(
-      'the links of the endpoint count kubectl',
+      "the links of endpoint-0 show kubectl's traffic",
       async () => {
         await kubectl('get', 'pod', 'shop');
         const rates = await page.locator('.links [title$=endpoint-0] .number').allTextContents();

@@ -178,7 +178,7 @@ t.test('a write during the kill of the Raft leader', { timeout: 240_000 }, async
   await until('the pod waits for a node', podExists, { timeoutMs: 60_000 });
   process.kill(leader.pid ?? 0, 'SIGKILL');
   const uncordon = async () => (await kubectl.result(['uncordon', 'node-1', 'node-2'])).code === 0;
-  await until('nodes take pods', uncordon, { timeoutMs: 60_000 });
+  await until("the nodes are uncordoned", uncordon, { timeoutMs: 60_000 });
   const spans = parseSpans(await pendingApply);
   checkConnected(t, spans);
   const terms = new Set(spans.flatMap(({ attributes }) => attributes['raft.term'] ?? []));
@@ -208,7 +208,7 @@ t.test('messages are shown live; without a match, a hint lists the existing traf
     timeoutMs: 60_000,
   });
   const hint = /no message matches yet; AppendEntries is sent here: etcd-raft > etcd-raft/;
-  await until('the hint', async () => hint.test(unmatchedTrace.output().stderr), { timeoutMs: 60_000 });
+  await until("the hint is printed", async () => hint.test(unmatchedTrace.output().stderr), { timeoutMs: 60_000 });
   await Promise.all([matchingTrace.interrupt(), unmatchedTrace.interrupt()]);
   t.match(matchingTrace.output().stdout, /^[\d:.]{12} {2}etcd-raft-\d > etcd-raft-\d +AppendEntries/);
   t.equal(unmatchedTrace.output().stdout, '');
@@ -285,7 +285,7 @@ t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_00
   await kubectl('delete', 'pod', 'own', '--force', '--grace-period=0');
   const readPodHistory = () => cluster.kubelab('trace', 'pod/own', '-o', 'json');
   const isDeletionRecorded = async () => /POST pods\/binding by.*"type": "deleted"/s.test(await readPodHistory());
-  await until('the deletion is kept', isDeletionRecorded, { timeoutMs: 60_000 });
+  await until("the deletion is recorded", isDeletionRecorded, { timeoutMs: 60_000 });
 
   await cluster.kubelab('stop', 'history-0');
   const fallbackResult = await cluster.kubelabResult('trace', 'deployment/recorded');
@@ -293,7 +293,7 @@ t.test('the history of a deleted pod outlasts the apiservers', { timeout: 240_00
   await cluster.kubelab('start', 'history-0');
   await cluster.kubelab('stop', 'apiserver');
   const isHistoryAvailable = async () => (await cluster.kubelabResult('trace', 'pod/own')).code === 0;
-  await until('history-0 answers', isHistoryAvailable, { timeoutMs: 60_000 });
+  await until("history-0 responds", isHistoryAvailable, { timeoutMs: 60_000 });
   const { revisions } = JSON.parse(await readPodHistory());
   const expectedCause = /POST pods\/binding by kubernetes-admin/;
   t.match(revisions.slice(0, 2), [

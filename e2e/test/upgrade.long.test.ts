@@ -102,7 +102,7 @@ t.test(
 
 t.test('the nodes have the new version', async (t) => {
   const areUpgraded = async () => !(await readField('nodes', '..kubeletVersion')).includes('v1.34');
-  await until('the nodes report', areUpgraded, waitOptions);
+  await until("the nodes report a new version", areUpgraded, waitOptions);
   t.match(await readField('nodes', '..kubeletVersion'), 'v1.37');
 });
 

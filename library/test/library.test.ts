@@ -105,7 +105,7 @@ t.test('a cluster runs controllers, and stop() removes everything that it create
   await cluster.stop();
   t.type(await watch, SyntaxError, 'the response is complete');
   t.strictSame(readdirSync(parentDirectory), [], 'no file is left');
-  await eventually('nothing held', async () =>
+  await eventually("all handles are closed", async () =>
     openHandles().join() === handlesBefore.join() ? true : undefined,
   ).catch(() => {});
   t.strictSame(openHandles(), handlesBefore, 'no handle is left');

@@ -172,7 +172,7 @@ t.test('a body of 600 kB is parsed quickly', async (t) => {
     ['items', '- a\n', ''],
     ['flow style', '- {a: 1}\n', ''],
     ['empty lines before the document', '\n', '---\na: 1'],
-    ['empty lines of Windows', ' \r\n', '---\na: 1'],
+    ["empty lines with CRLF endings", ' \r\n', '---\na: 1'],
   ] as const) {
     const text = repeatedText.repeat(600_000 / repeatedText.length) + suffix;
     const cpuBefore = process.cpuUsage();

@@ -43,7 +43,7 @@ const refusedSwap = (expected: string | undefined, found: string | undefined): R
 type Case<O> = readonly [string, 'linearizable' | 'violation', readonly HistoryEntry<O>[]];
 
 const registerCases: readonly Case<RegisterOperation>[] = [
-  ['nothing happened', 'linearizable', []],
+  ["an empty history", 'linearizable', []],
   ['a read sees the write before it', 'linearizable', [historyEntry(0, 1, write('a')), historyEntry(2, 3, read('a'))]],
   ['a read misses the write before it', 'violation', [historyEntry(0, 1, write('a')), historyEntry(2, 3, read(undefined))]],
   [
@@ -83,7 +83,7 @@ const registerCases: readonly Case<RegisterOperation>[] = [
     ],
   ],
   [
-    'a read before the lost write was called sees it',
+    "a read sees a lost write that is only called later",
     'violation',
     [historyEntry(0, 1, read('a')), historyEntry(2, noResponse, write('a'))],
   ],
@@ -144,12 +144,12 @@ const setCases: readonly Case<SetOperation>[] = [
     [historyEntry(0, 1, add('a')), historyEntry(2, 3, add('b')), historyEntry(4, 5, list('b'))],
   ],
   [
-    'an element comes back',
+    "a removed element reappears",
     'violation',
     [historyEntry(0, 1, add('a')), historyEntry(2, 3, remove('a')), historyEntry(4, 5, list('a'))],
   ],
   [
-    'a lost removal',
+    "a lost removal takes effect between two lists",
     'linearizable',
     [historyEntry(0, 1, add('a')), historyEntry(2, noResponse, remove('a')), historyEntry(4, 5, list('a')), historyEntry(6, 7, list())],
   ],

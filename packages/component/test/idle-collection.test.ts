@@ -41,10 +41,10 @@ t.test('garbage is collected after a burst', async (t) => {
   const { usage, runChecks } = fakeProcess();
   t.equal(await runChecks(1), 0, 'no collection during the start');
   t.equal(await runChecks(1), 1, 'the garbage from startup is collected');
-  t.equal(await runChecks(5), 0, 'once');
+  t.equal(await runChecks(5), 0, "no further collection without new garbage");
   usage.garbage += mebibyte;
   t.equal(await runChecks(10), 0, '1 MiB of growth triggers no collection');
-  t.equal(await runChecks(10, { cpuMs: 10_000, garbage: 10 * mebibyte }), 0, 'a burst');
+  t.equal(await runChecks(10, { cpuMs: 10_000, garbage: 10 * mebibyte }), 0, "no collection while the process is busy");
   t.equal(await runChecks(1), 1, 'one collection after the burst');
   usage.buffers += 10 * mebibyte;
   t.equal(await runChecks(1), 1, 'large buffer growth triggers a collection at the next check');

@@ -9,7 +9,7 @@ import { watchProcessStalls } from '../src/stall-steps.js';
  */
 const cases = [
   ['a pause', { ranMs: 0, waitedMs: 100 }, ['component.stalled']],
-  ['a wait for a processor', { ranMs: 100, waitedMs: 4_800 }, ['machine.overloaded']],
+  ["waiting for a free CPU", { ranMs: 100, waitedMs: 4_800 }, ['machine.overloaded']],
   [
     'a CPU limit',
     { ranMs: 50, waitedMs: 0, throttledMs: 4_900, cpuLimit: 0.01 },
@@ -20,7 +20,7 @@ const cases = [
     { ranMs: 50, waitedMs: 4_800, throttledMs: 100, cpuLimit: 2 },
     ['machine.overloaded'],
   ],
-  ['its own work', { ranMs: 4_900, waitedMs: 0 }, []],
+  ["the component's own computation", { ranMs: 4_900, waitedMs: 0 }, []],
 ] as const;
 
 for (const [reason, cpuTimesAfterStall, expectedStepKinds] of cases)

@@ -84,7 +84,7 @@ testInEachWorld('messages arrive whole and in order, from a known peer', async (
   t.equal(client.connection.peer.commonName, 'server');
 });
 
-testInEachWorld('a close follows the last message, and each side hears of it once', async (t, world) => {
+testInEachWorld("a close is delivered after the last message, and exactly once to each side", async (t, world) => {
   // Several rounds, because the simulated delays are random.
   for (let round = 0; round < 5; round += 1) {
     const { client, server, waitUntilClosed } = await connectPair(t, world);
@@ -127,7 +127,7 @@ testInEachWorld('closing a listener ends its own connections and frees its addre
   t.strictSame(otherPair.client.closeEvents, []);
 });
 
-testInEachWorld('a file is written, read and truncated at positions', async (t, { disk }, folder) => {
+testInEachWorld("a file can be written and read at an offset, and truncated", async (t, { disk }, folder) => {
   const path = `${folder}/file`;
   await t.rejects(disk.open(path), { code: 'notFound' });
   const file = await disk.open(path, { create: true });
@@ -150,7 +150,7 @@ testInEachWorld('a file shares no memory with its writer or reader', async (t, {
   t.equal(textOf(await disk.readFile(path)), 'kept');
 });
 
-testInEachWorld('names are listed, replaced, and removed with their content', async (t, { disk }, folder) => {
+testInEachWorld("files can be listed and renamed, and directories are removed recursively", async (t, { disk }, folder) => {
   await disk.makeDirectory(`${folder}/outer/inner`);
   for (const name of ['b', 'a', 'outer/c']) await disk.writeFileAtomic(`${folder}/${name}`, name);
   t.strictSame(await disk.list(folder), ['a', 'b', 'outer']);
@@ -162,7 +162,7 @@ testInEachWorld('names are listed, replaced, and removed with their content', as
 });
 
 testInEachWorld(
-  'a lock has one holder, and the next one can wait for it',
+  "a directory lock is exclusive, and a second caller can wait for its release",
   async (t, { disk, timers }, folder) => {
     const firstLock = await disk.lock(folder, { holder: 'member', waitMs: 0 });
     const pendingLock = disk.lock(folder, { holder: 'member', waitMs: 20_000 });

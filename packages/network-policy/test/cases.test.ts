@@ -163,7 +163,7 @@ const cases: readonly Case[] = [
     denied: ['y/b -> x/b:79', 'y/b -> x/b:83'],
   },
   {
-    title: 'policies add up, in any order',
+    title: "policies are additive, regardless of their order",
     policies: [
       denyIngress,
       makePolicy({ podSelector: selectPod('b'), ingress: [{ from: [{ podSelector: {} }] }] }),
@@ -215,7 +215,7 @@ const cases: readonly Case[] = [
     denied: ['198.51.100.7 -> x/b:80', 'x/b -> y/b:80'],
   },
   {
-    title: "a pod's own node always reaches it, and the pod its node; other nodes are like any address",
+    title: "traffic between a pod and its own node is always allowed, unlike traffic with other nodes",
     policies: [denyIngress, denyEgress],
     permitted: ['192.0.2.1 -> x/a:80', '192.0.2.2 -> x/b:80', 'x/a -> 192.0.2.1:6443'],
     denied: ['192.0.2.2 -> x/a:80', 'x/a -> 192.0.2.2:6443'],
@@ -257,11 +257,11 @@ t.test('changing the labels of a pod or namespace changes the verdict', async (t
     ...namespace,
     metadata: { ...namespace.metadata, labels: { ns: 'other' } },
   }));
-  t.equal(isAllowed({ pods, namespaces: relabelledNamespaces }, 'y/c -> x/b:80'), false, 'the namespace of the source');
+  t.equal(isAllowed({ pods, namespaces: relabelledNamespaces }, 'y/c -> x/b:80'), false, "after relabelling the source namespace");
   const [withSourceRelabelled, withTargetRelabelled] = [withPodLabel('y/b', 'c'), withPodLabel('x/b', 'a')];
   const withPods = (changedPods: readonly Pod[]) => ({ pods: changedPods, namespaces });
-  t.equal(isAllowed(withPods(withSourceRelabelled), 'y/b -> x/b:80'), true, 'the source');
-  t.equal(isAllowed(withPods(withTargetRelabelled), 'y/a -> x/b:80'), true, 'the target');
+  t.equal(isAllowed(withPods(withSourceRelabelled), 'y/b -> x/b:80'), true, "after relabelling the source pod");
+  t.equal(isAllowed(withPods(withTargetRelabelled), 'y/a -> x/b:80'), true, "after relabelling the target pod");
 });
 
 t.test('pods with hostNetwork count as their node', async (t) => {

@@ -72,7 +72,7 @@ t.test('a certificate is reissued if its subject or hosts change, or if it is ab
       return readPkiFile(world, 'node-1.crt');
     };
     const originalPem = await ensureCertificate();
-    t.equal(await ensureCertificate(), originalPem, 'kept');
+    t.equal(await ensureCertificate(), originalPem, "an unchanged request keeps the certificate");
     const withOtherName = await ensureCertificate({ commonName: 'system:node:node-2' });
     t.not(withOtherName, originalPem, 'another name');
     const withExtraGroup = await ensureCertificate({ organizations: ['system:nodes', 'more'] });

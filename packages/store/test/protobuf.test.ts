@@ -163,11 +163,11 @@ t.test('invalid bytes are refused: incomplete, with wrong lengths, nested too de
   for (let end = 1; end < validBytes.byteLength; end += 1)
     t.throws(() => m.txnRequest.decode(validBytes.subarray(0, end)), ProtobufError, `cut after ${end} bytes`);
   t.throws(() => m.putRequest.decode(fromHex('0a ff ff ff ff 0f 61')), ProtobufError);
-  t.throws(() => m.putRequest.decode(fromHex('0b 61')), ProtobufError, 'a group');
+  t.throws(() => m.putRequest.decode(fromHex('0b 61')), ProtobufError, "the unsupported group wire type");
   t.throws(() => m.putRequest.decode(fromHex('08 01')), ProtobufError, 'a number where bytes belong');
   t.throws(() => m.rangeRequest.decode(fromHex('28 07')), /^etcdserver: invalid sort option$/);
   t.throws(() => m.alarmRequest.decode(fromHex('08 07')), ProtobufError, 'an unknown alarm action');
-  t.throws(() => m.rangeRequest.decode(fromHex(`18 ${'ff'.repeat(11)}01`)), ProtobufError, '77 bits');
+  t.throws(() => m.rangeRequest.decode(fromHex(`18 ${'ff'.repeat(11)}01`)), ProtobufError, "a varint of more than 64 bits");
   let nestedTxn = Buffer.alloc(0);
   for (let depth = 0; depth < 200; depth += 1) {
     const op = Buffer.concat([fromHex('22'), lengthVarint(nestedTxn), nestedTxn]);

@@ -136,7 +136,7 @@ t.test('a full recording ends with a line that says so, and is valid', async (t)
 
 const headerLine = serialize([]);
 const invalidRecordings: readonly (readonly [string, string, RegExp])[] = [
-  ['nothing', '', /^line 1: the file is empty/],
+  ["an empty file", '', /^line 1: the file is empty/],
   ['another kind of file', '{"kind":"List"}\n', /^line 1: this is not a recording/],
   ['no JSON', 'hello\n', /^line 1: not JSON: hello$/],
   ['a later version', headerLine.replace('"version":1', '"version":2'), /^line 1: version 2 is not known/],

@@ -47,7 +47,7 @@ t.test('a client fails over without losing requests when its server is unlisted'
   await hosts.run(async () => {
     for (const name of ['a', 'b', 'c']) await startServer(hosts, name);
     const addresses = new LiveValue(addressesOf('a'));
-    const client = hosts.dial(hosts.createHost('client'), [], { addresses, onLost: () => t.fail('no loss') });
+    const client = hosts.dial(hosts.createHost('client'), [], { addresses, onLost: () => t.fail("a planned removal must not be reported as a lost connection") });
     const requestServerName = async () => (await client.request('name', emptyMessage)).head;
     t.equal(await requestServerName(), 'a');
     addresses.set(addressesOf('b', 'a'));

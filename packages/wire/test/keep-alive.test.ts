@@ -14,7 +14,7 @@ t.test('clients that start at different times align their pings, and never ping 
         pingTimes.push(world.clock.nowMs());
         world.timers.setTimeout(() => keepAlive.recordActivity(), 3);
       },
-      onTimeout: () => t.fail('each ping is answered'),
+      onTimeout: () => t.fail("the connection must not time out, because every ping gets a response"),
     });
     world.timers.setTimeout(() => keepAlive.start(), startDelayMs);
     return pingTimes;

@@ -48,5 +48,5 @@ t.test('setObservedTimeout does not count the time during which its process was 
 
   startTimeout().cancel();
   await advanceTime(simulation, 5_000);
-  t.equal(expiredAfterMs, 0, 'canceled');
+  t.equal(expiredAfterMs, 0, "a canceled timeout does not fire");
 });

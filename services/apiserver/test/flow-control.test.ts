@@ -224,7 +224,7 @@ t.test('flow control in a running server', async (t) => {
   const fetchHeadersAs = async (user: typeof admin) => (await call('GET', '/version', { user })).headers;
   const schema = await fetchUid('flowschemas/global-default');
   await eventually(
-    'they apply',
+    "the default FlowSchemas are in effect",
     async () => (await fetchHeadersAs(jane))['x-kubernetes-pf-flowschema-uid'] === schema,
   );
   t.match(await fetchHeadersAs(jane), {

@@ -133,7 +133,7 @@ t.test('under load', async (t) => {
     t.match(await fetchMetrics(), /apiserver_watch_events_total\{group="",version="v1",kind="ConfigMap"\} 1\n/);
     stream.cancel();
     await events.next();
-    await eventually('the seat is free', async () =>
+    await eventually("the watch is no longer counted", async () =>
       /apiserver_longrunning_requests\{verb="WATCH",.*\} 0\n/.test(await fetchMetrics()),
     );
   });

@@ -89,7 +89,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
     [/^Deployment default\/web: 1 of 1 available, 1 updated, 2 total \(ProgressDeadlineExceeded\)$/],
   ],
   [
-    'a ReplicaSet that is a pod short while its status says that all is well',
+    "a ReplicaSet that lacks a pod although its status reports all replicas",
     { pods: [], endpointSlices: [], endpoints: [] },
     [/^ReplicaSet default\/web-1 has 0 pods, not 1$/],
   ],
@@ -109,7 +109,7 @@ const cases: readonly (readonly [string, Partial<ClusterObjects>, readonly RegEx
     [],
   ],
   [
-    'a Service with addresses of both families, whose second has no endpoints yet',
+    "a dual-stack Service that has no IPv6 endpoints yet",
     { pods: [{ ...makePod(true), status: dualStackStatus }], services: [serviceWithFamilies('IPv4', 'IPv6')] },
     [/^EndpointSlices of default\/web list nothing, but the ready pods have fd00:244::9$/],
   ],

@@ -26,9 +26,9 @@ t.test('scheduled faults are injected when they are due, once each time', async 
   // Each row has a title, the input, the number of the injection that is due, and the delay until the next
   // injection.
   const cases: readonly (readonly [string, Partial<PlanInput>, number | undefined, number | undefined])[] = [
-    ['at once', {}, 0, undefined],
-    ['not yet', { schedule: delayedSchedule, nowMs: 2_000 }, undefined, 3_000],
-    ['now', { schedule: delayedSchedule, nowMs: 5_000 }, 0, undefined],
+    ["without a delay, the fault is due immediately", {}, 0, undefined],
+    ["the start delay has not elapsed", { schedule: delayedSchedule, nowMs: 2_000 }, undefined, 3_000],
+    ["the start delay has elapsed", { schedule: delayedSchedule, nowMs: 5_000 }, 0, undefined],
     ['the fault is active', { records: [makeRecord(0, 'active')] }, undefined, undefined],
     ['the fault was healed', { records: [makeRecord(0, 'healed')], nowMs: 9_000 }, undefined, undefined],
     ['the injection failed', { records: [makeRecord(0, 'failed')] }, undefined, undefined],
@@ -44,7 +44,7 @@ t.test('scheduled faults are injected when they are due, once each time', async 
       undefined,
       undefined,
     ],
-    ['the next one is due', { schedule: repeatingSchedule, records: [makeRecord(0, 'healed')], nowMs: 61_000 }, 1, undefined],
+    ["the next injection is due", { schedule: repeatingSchedule, records: [makeRecord(0, 'healed')], nowMs: 61_000 }, 1, undefined],
     [
       'the next injection is not due yet',
       { schedule: repeatingSchedule, records: [makeRecord(0, 'healed')], nowMs: 31_000 },
@@ -59,7 +59,7 @@ t.test('scheduled faults are injected when they are due, once each time', async 
       undefined,
     ],
     [
-      'all are done',
+      "all scheduled injections are done",
       { schedule: repeatingSchedule, records: [makeRecord(2, 'healed')], nowMs: 999_000 },
       undefined,
       undefined,

@@ -127,8 +127,8 @@ t.test('a report contains the measurements between injection and recovery', (t) 
   t.match(reportWithIncident.text.join('\n'), /for 312 ms; .*\nb leads after 0.3 s\n[\s\S]*'kubelab incidents 4'/);
   const pauseRecord = { ...faultRecord, fault: { kind: 'pause', target: 'leader' } } as const;
   const incidentWithoutExit = { ...leaderKillIncident, steps: leaderKillIncident.steps.filter(({ number }) => number !== 2) };
-  t.match(buildFailoverReport(pauseRecord, measurements, span, incidentWithoutExit), { leaderlessMs: 320 }, 'from the injection');
-  t.match(buildFailoverReport(faultRecord, measurements, span, incidentWithoutExit), { leaderlessMs: 350 }, 'from the polls');
+  t.match(buildFailoverReport(pauseRecord, measurements, span, incidentWithoutExit), { leaderlessMs: 320 }, "for a pause, the time without a leader counts from the injection");
+  t.match(buildFailoverReport(faultRecord, measurements, span, incidentWithoutExit), { leaderlessMs: 350 }, "without a recorded exit, the time comes from the Raft polls");
   const offReport = buildFailoverReport(
     faultRecord,
     { ...measurements, leaderHistory: new LeaderHistory() },

@@ -73,7 +73,7 @@ const cases: readonly {
     example: /b delivered .* = old at 13; a saw it as .* = v13 at 13/,
   },
   {
-    name: 'a bookmark that goes back',
+    name: "a bookmark is older than the last event",
     feedWatchB: (ledger) => {
       for (const version of [11, 12, 13, 14, 15]) ledger.recordEvent('b', makeEvent(version));
       ledger.recordBookmark('b', 12);

@@ -81,7 +81,7 @@ t.test('while Ingresses are served, an unresponsive leader is replaced within fi
     });
   const [firstElector, secondElector] = [createElector('first', () => isPartitioned), createElector('second', () => false)];
   firstElector.start();
-  await cluster.waitUntil('the first leads', () => firstElector.isLeader);
+  await cluster.waitUntil("the first instance is the leader", () => firstElector.isLeader);
   secondElector.start();
   needsFastFailover = true;
   firstElector.renewNow();

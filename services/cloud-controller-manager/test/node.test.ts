@@ -20,7 +20,7 @@ t.test('a node gets its provider ID, and its other fields are unchanged', async 
   const { metadata, spec } = await cluster.addNode('node-1');
   cluster.startControllers(createMachineProvider({ loadBalancers, nodes: ['node-1'] }));
   const getNode = () => cluster.get<Node>(nodeKind, 'node-1');
-  await cluster.waitUntil('the ID is there', async () => (await getNode()).spec?.providerID === 'kubelab://node-1');
+  await cluster.waitUntil("the provider ID is set", async () => (await getNode()).spec?.providerID === 'kubelab://node-1');
   t.strictSame((await getNode()).metadata.labels, metadata.labels);
   t.strictSame({ ...(await getNode()).spec, providerID: undefined }, { ...spec, providerID: undefined });
   t.strictSame(cluster.errors, []);
@@ -63,7 +63,7 @@ t.test("a Node is deleted only if it was removed from the provider's list and is
   for (const name of ['node-1', 'node-2', 'by-hand']) await cluster.addNode(name);
   cluster.startControllers(createMachineProvider({ loadBalancers, nodes: ['node-1', 'node-2'] }));
   const listNodeNames = async () => (await cluster.list<Node>(nodeKind)).map(({ metadata }) => metadata.name).sort();
-  await cluster.waitUntil('both have an ID', async () => {
+  await cluster.waitUntil("both listed nodes have a provider ID", async () => {
     const nodes = await cluster.list<Node>(nodeKind);
     return nodes.filter(({ spec }) => spec?.providerID !== undefined).length === 2;
   });

@@ -48,9 +48,9 @@ const cases: readonly (readonly [
   usages: readonly (number | undefined)[],
   replicas: number | string,
 ])[] = [
-  ['above the target: in proportion', [1000, 1000], 4],
-  ['below: in proportion', [250, 250, 250, 250], 2],
-  ['within a tenth: nothing', [540, 540], 2],
+  ["usage above the target scales up proportionally", [1000, 1000], 4],
+  ["usage below the target scales down proportionally", [250, 250, 250, 250], 2],
+  ["usage within the 10 % tolerance changes nothing", [540, 540], 2],
   ['missing metrics count as idle when scaling up', [1000, undefined], 2],
   ['missing metrics count as busy when scaling down', [100, undefined, undefined], 3],
   ['no metrics at all', [undefined], 'did not receive metrics for targeted pods (pods might be unready)'],
@@ -213,7 +213,7 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   await testCluster.advance(60_000);
   await testCluster.create(autoscalerKind, makeAutoscaler());
   const getReplicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await testCluster.waitUntil('five', async () => (await getReplicas()) === 5, 120_000);
+  await testCluster.waitUntil("the Deployment has five replicas", async () => (await getReplicas()) === 5, 120_000);
   t.match(
     (await testCluster.events('SuccessfulRescale'))[0],
     /New size: \d; reason: cpu resource utilization \(percentage of request\) above target/,
@@ -226,8 +226,8 @@ t.test('scaling up under load and down afterwards, with events and conditions', 
   );
   millicoresPerPod = 5;
   await testCluster.advance(200_000);
-  t.equal(await getReplicas(), 5, 'stabilized');
-  await testCluster.waitUntil('one', async () => (await getReplicas()) === 1, 400_000);
+  t.equal(await getReplicas(), 5, "the stabilization window delays the scale-down");
+  await testCluster.waitUntil("the Deployment has one replica", async () => (await getReplicas()) === 1, 400_000);
   t.match(
     (await getStatus())?.conditions?.find((condition) => condition.type === 'ScalingActive'),
     { status: 'True', reason: 'ValidMetricFound' },
@@ -278,7 +278,7 @@ t.test('Pods, Object and External metrics are read from the custom and external 
   if (spec === undefined) throw new Error('an autoscaler has a spec');
   await testCluster.create(autoscalerKind, { ...rest, spec: { ...spec, maxReplicas: 3, metrics } });
   const getReplicas = async () => (await testCluster.get<Deployment>(deploymentKind, 'web')).spec?.replicas;
-  await testCluster.waitUntil('three', async () => (await getReplicas()) === 3, 60_000);
+  await testCluster.waitUntil("the Deployment has three replicas", async () => (await getReplicas()) === 3, 60_000);
   t.strictSame(requestedPaths.slice(0, 3), [
     `${customApiPath}/v1beta2/namespaces/default/pods/*/requests?labelSelector,app=web`,
     `${customApiPath}/v1beta2/namespaces/default/ingresses.networking.k8s.io/main/hits?`,

@@ -49,7 +49,7 @@ t.test(
       makeCsr('node', await createRequestPem('system:node:n1', 'system:nodes'), 'kube-apiserver-client-kubelet'),
     );
     await cluster.waitUntil(
-      'signed',
+      "the certificate is issued",
       async () => (await findRequest(cluster, 'node'))?.status?.certificate !== undefined,
     );
     const { status, metadata } = await cluster.get<CertificateSigningRequest>(certificateRequestKind, 'node');

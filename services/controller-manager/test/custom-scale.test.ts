@@ -92,7 +92,7 @@ t.test(
       metadata: { name: 'web', namespace: 'default' },
       spec: { scaleTargetRef: { apiVersion, kind: 'Rollout', name: 'web' }, maxReplicas: 3 },
     });
-    await cluster.waitUntil('its maximum', async () => {
+    await cluster.waitUntil("the HPA has scaled the Rollout down to maxReplicas", async () => {
       const { spec } = await cluster.get<KubeObject>(kind, 'web');
       return JSON.stringify(spec) === '{"replicas":3}';
     });

@@ -50,15 +50,15 @@ const [oldPodOnA, oldPodOnB, newPodOnA, newPodOnB] = [
 /** `writes` lists the names of the deleted pods, and "create" for each created pod. */
 const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
   [
-    'an unavailable old pod goes first and uses up the limit',
+    "an unavailable old pod is deleted first and counts against maxUnavailable",
     {},
     [oldPodOnA, makeDaemonPod('b-old', 'Running')],
     'b-old',
   ],
   ['a percentage of unavailable pods is rounded up', { maxUnavailable: '60%' }, [oldPodOnA, oldPodOnB], 'a-old b-old'],
-  ['a terminating pod occupies its node', {}, [makeDaemonPod('a-new', 'Ready', deletionMetadata), oldPodOnB], ''],
+  ["a terminating pod is not replaced while it still runs", {}, [makeDaemonPod('a-new', 'Ready', deletionMetadata), oldPodOnB], ''],
   [
-    'a terminating pod that has ended frees its node',
+    "a terminating pod that has failed is replaced",
     {},
     [makeDaemonPod('a-new', 'Failed', deletionMetadata), oldPodOnB],
     'create',
@@ -72,13 +72,13 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
   ['a surge starts on one node', surgeStrategy, [oldPodOnA, oldPodOnB], 'create'],
   ['a surge waits for its new pod', surgeStrategy, [oldPodOnA, makeDaemonPod('a-new', 'Running'), oldPodOnB], ''],
   [
-    'an unready old pod is replaced beyond the surge',
+    "replacing an unready old pod does not count against maxSurge",
     surgeStrategy,
     [oldPodOnA, makeDaemonPod('b-old', 'Running')],
     'create create',
   ],
   [
-    'an unready old pod does not wait for its successor',
+    "an unready old pod is deleted before its replacement is ready",
     surgeStrategy,
     [makeDaemonPod('a-old', 'Running'), makeDaemonPod('a-new', 'Running'), newPodOnB],
     'a-old',
@@ -91,13 +91,13 @@ const cases: [string, rollingUpdate: object, Pod[], writes: string][] = [
     '',
   ],
   [
-    'of two pods the older stays, whatever its revision',
+    "if a node has two pods, the newer pod is deleted regardless of revision",
     {},
     [makeDaemonPod('a-old', 'Ready', { creationTimestamp: atSecond(0) }), newPodOnA, newPodOnB],
     'a-old',
   ],
   [
-    'of the pods of a missing node only the unbound one is deleted',
+    "for a missing node, an unscheduled pod is deleted but a scheduled pod is not",
     {},
     [newPodOnA, newPodOnB, makeDaemonPod('x-new'), pinToNode(makeDaemonPod('-new', 'Pending'), 'x')],
     '-new',

@@ -51,7 +51,7 @@ t.test('a DaemonSet has one pod per node, with affinity and tolerations for node
       key,
     );
   await cluster.addNode('node-4');
-  await cluster.waitUntil('a fourth', async () => (await listPodNodes(cluster)).includes('node-4'));
+  await cluster.waitUntil("the new node has a pod", async () => (await listPodNodes(cluster)).includes('node-4'));
   t.strictSame(cluster.errors, []);
 });
 
@@ -67,12 +67,12 @@ t.test('taints and selectors restrict nodes; NoExecute evicts pods, NoSchedule d
   await cluster.waitUntil('misscheduled', async () => (await getStatus(cluster))?.numberMisscheduled === 1);
   t.strictSame(await listPodNodes(cluster), ['node-2', 'node-3']);
   await cluster.patch(nodeKind, 'node-2', taintPatch('NoExecute'));
-  await cluster.waitUntil('driven out', async () => (await listPodNodes(cluster)).join() === 'node-3');
+  await cluster.waitUntil("the pod on node-2 is evicted", async () => (await listPodNodes(cluster)).join() === 'node-3');
   await cluster.patch(nodeKind, 'node-3', { metadata: { labels: { disk: 'ssd' } } });
   await cluster.patch(daemonSetKind, 'agent', {
     spec: { template: { spec: { nodeSelector: { disk: 'hdd' } } } },
   });
-  await cluster.waitUntil('none fits', async () => (await listPodNodes(cluster)).length === 0);
+  await cluster.waitUntil("no node matches the selector", async () => (await listPodNodes(cluster)).length === 0);
   t.equal((await getStatus(cluster))?.desiredNumberScheduled, 0);
 });
 
@@ -87,7 +87,7 @@ t.test('during a rolling update, never more than maxUnavailable pods are missing
     if (currentStatus?.observedGeneration === 2) fewestReady = Math.min(fewestReady, currentStatus.numberReady);
     return currentStatus?.updatedNumberScheduled === 3 && currentStatus.numberAvailable === 3;
   });
-  t.equal(fewestReady, 2, 'one at a time');
+  t.equal(fewestReady, 2, "only one pod is unavailable at a time");
   t.strictSame((await cluster.listPods()).map(imageOf), ['node:2', 'node:2', 'node:2']);
   const revisions = await cluster.list<ControllerRevision>(controllerRevisionKind);
   t.strictSame(revisions.map(({ revision }) => revision).sort(), [1, 2]);
@@ -108,7 +108,7 @@ t.test('with maxSurge, the old daemon pod is deleted only when the new pod is re
     mostPods = Math.max(mostPods, pods.length);
     return pods.length === 3 && pods.every((pod) => imageOf(pod) === 'node:2');
   });
-  t.equal(fewestReady, 3, 'never fewer than three');
+  t.equal(fewestReady, 3, "three pods are available throughout");
   t.ok(mostPods >= 4 && mostPods <= 5, `${mostPods} at once`);
 });
 
@@ -150,7 +150,7 @@ t.test('if a node has two daemon pods, the newer pod is deleted', async (t) => {
     spec,
   });
   await cluster.waitUntil(
-    'it goes',
+    "the duplicate pod is deleted",
     async () => !(await cluster.listPods()).some(({ metadata }) => metadata.name === 'second'),
   );
   t.equal((await cluster.listPods()).length, 3);

@@ -133,7 +133,7 @@ t.test('a broken image leads to ProgressDeadlineExceeded, and a rollback recover
   t.ok(((await getStatus(cluster))?.availableReplicas ?? 0) >= 3, 'working pods keep running');
   t.equal((await getProgressing(cluster))?.status, 'True');
   await cluster.waitUntil(
-    'late',
+    "the progress deadline is exceeded",
     async () => (await getProgressing(cluster))?.reason === 'ProgressDeadlineExceeded',
     120_000,
   );
@@ -182,9 +182,9 @@ t.test('Recreate never runs old and new pods at the same time', async (t) => {
   });
   t.equal((await listReplicaSets(cluster)).length, 1, 'no new set while old pods terminate');
   t.has((await getDeployment(cluster)).metadata, metadataAtRevision('1'));
-  await cluster.waitUntil('new', async () => {
+  await cluster.waitUntil("all pods have the new image", async () => {
     const images = new Set((await cluster.listPods()).map(imageOf));
-    t.ok(images.size <= 1, 'one version');
+    t.ok(images.size <= 1, "only one image runs at a time");
     return images.has('node:2') && isRolledOut(cluster);
   });
   t.has((await getDeployment(cluster)).metadata, metadataAtRevision('2'));
@@ -240,7 +240,7 @@ t.test('scaling during a stuck rollout changes both sets in proportion', async (
   const cluster = await startCluster(t);
   const strategy = { type: 'RollingUpdate', rollingUpdate: { maxSurge: 2, maxUnavailable: 2 } };
   await cluster.create(deploymentKind, makeDeployment(10, { strategy }));
-  await cluster.waitUntil('10', () => isRolledOut(cluster));
+  await cluster.waitUntil("10 pods are available", () => isRolledOut(cluster));
   await cluster.patch(deploymentKind, 'web', imagePatch('bad'));
   await cluster.advance(20_000);
   const listSetSizes = async () => (await listReplicaSets(cluster)).map((set) => set.spec?.replicas ?? 0).sort((a, b) => b - a);
@@ -279,7 +279,7 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
   await cluster.waitUntil('1', () => isRolledOut(cluster));
   const [originalSet] = await listReplicaSets(cluster);
   await cluster.delete(deploymentKind, 'web', { propagationPolicy: 'Foreground' });
-  await cluster.waitUntil('gone', async () => (await listReplicaSets(cluster)).length === 0);
+  await cluster.waitUntil("the ReplicaSet is deleted", async () => (await listReplicaSets(cluster)).length === 0);
   const otherLabels = { 'not-web': 'x' };
   await cluster.create(replicaSetKind, {
     apiVersion: 'apps/v1',
@@ -288,7 +288,7 @@ t.test('a ReplicaSet name collision increments collisionCount', async (t) => {
     spec: { replicas: 0, selector: { matchLabels: otherLabels }, template: makePodTemplate(otherLabels) },
   });
   await cluster.create(deploymentKind, makeDeployment(1));
-  await cluster.waitUntil('1 again', () => isRolledOut(cluster));
+  await cluster.waitUntil("the recreated Deployment is available", () => isRolledOut(cluster));
   t.equal((await getStatus(cluster))?.collisionCount, 1);
 });
 

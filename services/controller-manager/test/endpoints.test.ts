@@ -113,7 +113,7 @@ t.test('Endpoints left by a deleted Service are removed; those that await their 
   const leftoverEndpoints = makeEndpoints('late');
   await cluster.create(endpointsKind, { ...leftoverEndpoints, metadata: { ...leftoverEndpoints.metadata, labels } });
   await cluster.waitUntil(
-    'gone, too',
+    "the leftover Endpoints are deleted",
     async () => (await cluster.find(endpointsKind, 'late')) === undefined,
     10_000,
   );

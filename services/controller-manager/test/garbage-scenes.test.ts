@@ -18,20 +18,20 @@ const blockingReference = ownedBy(owner, { blockOwnerDeletion: true });
 const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string][] = [
   ['an owner of an unknown kind is assumed to exist', ownedBy(owner, { kind: 'Unknown' }), []],
   [
-    'an owner with other finalizers keeps its dependents',
+    "dependents remain while an unrelated finalizer holds their terminating owner",
     blockingReference,
     [makeSecret('owner', { finalizers: ['x'], ...deletionMetadata })],
   ],
   [
-    'the finalizer alone starts no deletion',
+    "the foregroundDeletion finalizer has no effect until the owner is deleted",
     blockingReference,
     [makeSecret('owner', { finalizers: ['foregroundDeletion'] })],
   ],
-  ['a reference with a wrong name has no owner', ownedBy(owner, { name: 'other' }), [owner], 'Background'],
-  ['a reference with a wrong kind has no owner', ownedBy(owner, { kind: 'Pod' }), [owner], 'Background'],
-  ["a dependent's finalizer orphan is respected", { finalizers: ['orphan'], ...blockingReference }, [], 'Orphan'],
+  ["an owner reference with the wrong name counts as dangling", ownedBy(owner, { name: 'other' }), [owner], 'Background'],
+  ["an owner reference with the wrong kind counts as dangling", ownedBy(owner, { kind: 'Pod' }), [owner], 'Background'],
+  ["a dependent with the orphan finalizer is deleted with the Orphan policy", { finalizers: ['orphan'], ...blockingReference }, [], 'Orphan'],
   [
-    "a dependent's finalizer foregroundDeletion is respected",
+    "a dependent with the foregroundDeletion finalizer is deleted in the foreground",
     { finalizers: ['foregroundDeletion'], ...blockingReference },
     [],
     'Foreground',
@@ -43,7 +43,7 @@ const cases: [string, dependent: Metadata, others: KubeObject[], policy?: string
     'Foreground',
   ],
   ['a background deletion propagates', blockingReference, [makeSecret('leaf', ownedBy(makeSecret('x')))], 'Background'],
-  ['the end of a chain is deleted at once', blockingReference, [foregroundDeletingOwner], 'Background'],
+  ["during a foreground deletion, a leaf object is deleted in the background", blockingReference, [foregroundDeletingOwner], 'Background'],
 ];
 for (const [title, metadata, otherObjects, policy] of cases)
   t.test(title, async (t) => {

@@ -44,7 +44,7 @@ const startWithDeployment = async (t: Parameters<typeof TestCluster.start>[0]) =
   const cluster = await startCluster(t);
   await cluster.create(deploymentKind, makeDeployment());
   await cluster.waitUntil(
-    '2',
+    "two pods are available",
     async () => (await cluster.get<Deployment>(deploymentKind, 'web')).status?.availableReplicas === 2,
   );
   return cluster;
@@ -112,7 +112,7 @@ t.test('an owner with another uid does not count; the reference to a missing own
   await cluster.create(configMapKind, makeConfigMap('both', ['owner', 'gone'], [owner.metadata.uid ?? '', 'gone-uid']));
   await cluster.waitUntil('collected', async () => (await cluster.find(configMapKind, 'wrong')) === undefined);
   await cluster.waitUntil(
-    'struck off',
+    "the dangling owner reference is removed",
     async () =>
       (await cluster.find<ConfigMap>(configMapKind, 'both'))?.metadata.ownerReferences?.length === 1,
   );
@@ -211,7 +211,7 @@ t.test('the Lease of a node is deleted with it', async (t) => {
     await cluster.runUntilDone(() => renewNodeLease(cluster.client, node, cluster.world.clock.nowMs()));
   t.match(await cluster.find(leaseKind, 'node-1'), { spec: { holderIdentity: 'node-1' } });
   await cluster.delete(nodeKind, 'node-1');
-  await cluster.waitUntil('it is gone', async () => (await cluster.find(leaseKind, 'node-1')) === undefined);
+  await cluster.waitUntil("the Lease is deleted", async () => (await cluster.find(leaseKind, 'node-1')) === undefined);
   t.strictSame(cluster.errors, []);
 });
 
@@ -222,7 +222,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
     kind: 'Namespace',
     metadata: { name: 'team' },
   });
-  await cluster.waitUntil('published', async () => {
+  await cluster.waitUntil("the root CA is published", async () => {
     const configMaps = await cluster.list<ConfigMap>(configMapKind);
     return configMaps.some(
       ({ metadata, data }) =>
@@ -262,7 +262,7 @@ t.test('a deleted namespace is emptied first; every namespace gets the root CA',
   );
   t.equal((await cluster.list(deploymentKind)).length, 1, 'other objects stay while pods run');
   await cluster.waitUntil(
-    'all but one',
+    "only the ConfigMap with a finalizer remains",
     async () => (await getCondition('NamespaceFinalizersRemaining'))?.status === 'True',
   );
   t.match(await getCondition('NamespaceFinalizersRemaining'), {
@@ -307,7 +307,7 @@ t.test('a custom kind that is removed meanwhile does not block the deletion of i
     },
   };
   await cluster.create(crdKind, definition);
-  await cluster.waitUntil('served', async () => {
+  await cluster.waitUntil("the custom kind is served", async () => {
     const storedCrd = await cluster.get<CustomResourceDefinition>(crdKind, definition.metadata.name);
     return kindOfCrd(storedCrd) !== undefined;
   });

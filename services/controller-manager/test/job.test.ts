@@ -185,7 +185,7 @@ t.test('suspend stops the pods without counting them, resume starts them again',
   await cluster.waitUntil('2 active', async () => (await getStatus(cluster))?.active === 2);
   const { startTime = '' } = (await getStatus(cluster)) ?? {};
   await cluster.patch(jobKind, 'work', { spec: { suspend: true } });
-  await cluster.waitUntil('none', async () => (await cluster.listPods()).length === 0);
+  await cluster.waitUntil("all pods are deleted", async () => (await cluster.listPods()).length === 0);
   await cluster.advance(1_000);
   t.ok(await findTrueCondition(cluster, 'Suspended'));
   const suspendedStatus = await getStatus(cluster);
@@ -223,7 +223,7 @@ t.test('podReplacementPolicy Failed waits for the old pod to terminate', async (
   await cluster.advance(10_000);
   t.equal((await cluster.listPods()).length, 1);
   t.match(await getStatus(cluster), { terminating: 1 });
-  await cluster.waitUntil('another', async () => countCreatedPods(cluster) === 2);
+  await cluster.waitUntil("a replacement pod is created", async () => countCreatedPods(cluster) === 2);
 });
 
 t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere is ignored', async (t) => {
@@ -233,7 +233,7 @@ t.test('ttlSecondsAfterFinished deletes a job and pods; a job managed elsewhere 
   await cluster.advance(25_000);
   t.ok(await cluster.find(jobKind, 'work'));
   await cluster.waitUntil(
-    'gone',
+    "the Job and its pods are deleted",
     async () => (await cluster.list(jobKind)).length + (await cluster.listPods()).length === 0,
   );
   await cluster.create(jobKind, makeJob({ managedBy: 'example.com/other' }));

@@ -117,7 +117,7 @@ t.test('conditions and cordons of nodes become taints', async (t) => {
     { status: { conditions: [makeCondition('Ready', 'True'), makeCondition('MemoryPressure', 'True')] } },
     'status',
   );
-  await cluster.waitUntil('both', async () => (await listTaints(cluster, 'node-1')).length === 2);
+  await cluster.waitUntil("the node has both taints", async () => (await listTaints(cluster, 'node-1')).length === 2);
   t.strictSame(await listTaints(cluster, 'node-1'), [
     'node.kubernetes.io/unschedulable:NoSchedule',
     'node.kubernetes.io/memory-pressure:NoSchedule',
@@ -144,9 +144,9 @@ t.test("a user's NoExecute taint evicts each pod when its toleration expires", a
     spec: { taints: [{ key: 'broken', value: 'yes', effect: 'NoExecute' }] },
   });
   const listPodNames = async () => (await cluster.listPods()).map(({ metadata }) => metadata.name);
-  await cluster.waitUntil('plain goes', async () => !(await listPodNames()).includes('plain'), 10_000);
+  await cluster.waitUntil("the pod without a toleration is evicted", async () => !(await listPodNames()).includes('plain'), 10_000);
   t.strictSame(await listPodNames(), ['friend', 'short']);
-  await cluster.waitUntil('short goes', async () => (await listPodNames()).join() === 'friend', 40_000);
+  await cluster.waitUntil("the pod with a 30 s toleration is evicted", async () => (await listPodNames()).join() === 'friend', 40_000);
 });
 
 t.test('a changed taint or toleration is evaluated again', async (t) => {
@@ -164,13 +164,13 @@ t.test('a changed taint or toleration is evaluated again', async (t) => {
   await cluster.advance(5_000);
   t.equal(await listPodNames(), 'one,patient');
   await setNodeTaint('2');
-  await cluster.waitUntil('one goes', async () => (await listPodNames()) === 'patient', 10_000);
+  await cluster.waitUntil("the pod that tolerates only the old value is evicted", async () => (await listPodNames()) === 'patient', 10_000);
   const { spec } = await cluster.get<Pod>(podKind, 'patient');
   const tolerations = spec?.tolerations?.map((toleration) =>
     toleration.key === 'a' ? { ...toleration, tolerationSeconds: 1 } : toleration,
   );
   await cluster.patch(podKind, 'patient', { spec: { tolerations } });
-  await cluster.waitUntil('patient goes', async () => (await listPodNames()) === '', 10_000);
+  await cluster.waitUntil("the pod with the shortened toleration is evicted", async () => (await listPodNames()) === '', 10_000);
   t.strictSame(cluster.errors, []);
 });
 
@@ -296,11 +296,11 @@ const makeZoneNodes = (name: string, readyCount: number, downCount: number) => [
 ];
 t.test('the state of a zone determines its eviction rate', async (t) => {
   const cases: readonly (readonly [what: string, nodes: Node[], perSecond: number])[] = [
-    ['one of three', makeZoneNodes('a', 2, 1), 0.1],
-    ['most of a small zone', makeZoneNodes('a', 2, 3), 0],
-    ['most of a large zone', makeZoneNodes('a', 20, 40), 0.01],
-    ['a whole zone, while another is healthy', [...makeZoneNodes('a', 0, 3), ...makeZoneNodes('b', 3, 0)], 0.1],
-    ['everything: the control plane is cut off', [...makeZoneNodes('a', 0, 3), ...makeZoneNodes('b', 0, 3)], 0],
+    ["one of three nodes is down", makeZoneNodes('a', 2, 1), 0.1],
+    ["most of a small zone is down", makeZoneNodes('a', 2, 3), 0],
+    ["most of a large zone is down", makeZoneNodes('a', 20, 40), 0.01],
+    ["a whole zone is down while another is healthy", [...makeZoneNodes('a', 0, 3), ...makeZoneNodes('b', 3, 0)], 0.1],
+    ["all zones are down, which suggests a control plane partition", [...makeZoneNodes('a', 0, 3), ...makeZoneNodes('b', 0, 3)], 0],
   ];
   for (const [title, nodes, perSecond] of cases) t.equal(evictionsPerSecond('/a', nodes), perSecond, title);
   t.strictSame([...computeZoneStates(makeZoneNodes('a', 2, 3))], [['/a', 'partial']]);

@@ -29,15 +29,15 @@ function createScene(spec: Spec, podStates: string): Scene {
 }
 
 const deletionCases: [string, Spec, pods: string, ordinals: number[]][] = [
-  ['scaling down waits for the pods that stay', {}, 'Running Ready', []],
+  ["scaling down waits until the remaining pods are ready", {}, 'Running Ready', []],
   ['scaling down waits for a terminating pod', {}, 'Ready Ready Terminating', []],
-  ['the last pod goes if it is the only unhealthy one', {}, 'Ready Ready Running', [2]],
-  ['an unhealthy pod waits for an unhealthy predecessor', {}, 'Ready Running Running', []],
-  ['a healthy surplus pod does not wait for another surplus pod', {}, 'Ready Running Ready', [2]],
+  ["scaling down deletes the last pod if no other pod is unhealthy", {}, 'Ready Ready Running', [2]],
+  ["an unhealthy pod is not deleted while a lower ordinal is unhealthy", {}, 'Ready Running Running', []],
+  ["a healthy surplus pod is deleted even if another surplus pod is unhealthy", {}, 'Ready Running Ready', [2]],
   ['Parallel scales down at once', parallelPolicy, 'Running Ready Running Terminating', [2, 1]],
   ['pods below the start ordinal are surplus', { ordinals: { start: 1 } }, 'Ready Ready', [0]],
   ['an update waits for a terminating pod', { replicas: 2, ...parallelPolicy }, 'Ready:old Terminating:old', []],
-  ['an update waits for an updated pod', { replicas: 2, ...parallelPolicy }, 'Ready:old Running', []],
+  ["an update waits until the updated pod is ready", { replicas: 2, ...parallelPolicy }, 'Ready:old Running', []],
   [
     'the partition counts from the start ordinal',
     { replicas: 2, ordinals: { start: 1 }, ...rollingStrategy({ partition: 1 }) },

@@ -84,7 +84,7 @@ t.test('Parallel starts all pods at once; a start ordinal shifts their names', a
   await cluster.advance(500);
   t.strictSame(await listPodNames(cluster), ['db-5', 'db-6', 'db-7']);
   await cluster.patch(statefulSetKind, 'db', { spec: { ordinals: { start: 6 } } });
-  await cluster.waitUntil('moved', async () => (await listPodNames(cluster)).join() === 'db-6,db-7,db-8');
+  await cluster.waitUntil("the ordinals have shifted", async () => (await listPodNames(cluster)).join() === 'db-6,db-7,db-8');
 });
 
 t.test('a failed or deleted pod is recreated with the same name', async (t) => {
@@ -221,7 +221,7 @@ t.test('each pod gets a PVC, which is retained or deleted according to the reten
     'create Claim data-db-0 Pod db-0 in StatefulSet db success',
   );
   await cluster.patch(statefulSetKind, 'db', { spec: { replicas: 1 } });
-  await cluster.waitUntil('its claim goes with the pod', async () => (await listClaims()).length === 1);
+  await cluster.waitUntil("the PVC of the removed pod is deleted", async () => (await listClaims()).length === 1);
   await cluster.delete(statefulSetKind, 'db', { propagationPolicy: 'Foreground' });
   await cluster.waitUntil('the set is gone', async () => (await cluster.listPods()).length === 0);
   await cluster.advance(10_000);

@@ -165,7 +165,7 @@ t.test(
       ...makeStorageClass('late', { volumeBindingMode: 'WaitForFirstConsumer' }),
       metadata: { name: 'late', annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
     });
-    await cluster.waitUntil('classed', async () => (await getClaim(cluster)).spec?.storageClassName === 'late');
+    await cluster.waitUntil("the PVC has the default class", async () => (await getClaim(cluster)).spec?.storageClassName === 'late');
     t.equal(await getClaimPhase(cluster), 'Pending');
   },
 );
@@ -210,7 +210,7 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
   };
   await cluster.create(podKind, pod);
   await cluster.waitUntil('bound', async () => (await getClaimPhase(cluster)) === 'Bound');
-  await cluster.waitUntil('it runs', async () => (await cluster.listPods())[0]?.status?.phase === 'Running');
+  await cluster.waitUntil("the pod is running", async () => (await cluster.listPods())[0]?.status?.phase === 'Running');
   t.strictSame((await getClaim(cluster)).metadata.finalizers, ['kubernetes.io/pvc-protection']);
   await cluster.delete(persistentVolumeClaimKind, 'c');
   await cluster.advance(10_000);
@@ -218,7 +218,7 @@ t.test('a PVC is not deleted before the pod that uses it', async (t) => {
   await cluster.delete(persistentVolumeKind, 'v');
   await cluster.delete(podKind, 'user');
   await cluster.waitUntil(
-    'the claim goes, then its volume',
+    "the PVC and its PV are deleted",
     async () =>
       (await cluster.list(persistentVolumeClaimKind)).length +
         (await cluster.list(persistentVolumeKind)).length ===

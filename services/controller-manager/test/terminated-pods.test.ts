@@ -24,7 +24,7 @@ t.test('terminated pods are deleted in order: evicted, then oldest; running ones
   t.strictSame(surplusNamesFor(3), ['evicted']);
   t.strictSame(surplusNamesFor(1), ['evicted', 'old', 'middle']);
   t.strictSame(surplusNamesFor(4), []);
-  t.strictSame(surplusNamesFor(0), [], '0 keeps all');
+  t.strictSame(surplusNamesFor(0), [], "a limit of 0 disables deletion");
 });
 
 t.test('the number of terminated pods is limited', async (t) => {

@@ -46,7 +46,7 @@ const formatZoneHints = (allEndpoints: readonly Endpoint[]) =>
 t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoints first', async (t) => {
   const equalZones = [makeNode('x', 'a', '4'), makeNode('y', 'b', '4')];
   const cases: readonly (readonly [string, readonly Node[], Endpoint[], readonly string[]])[] = [
-    ['even', equalZones, makeEndpoints('a', 'a', 'b', 'b'), ['a>a', 'a>a', 'b>b', 'b>b']],
+    ["evenly spread endpoints serve their local zone", equalZones, makeEndpoints('a', 'a', 'b', 'b'), ['a>a', 'a>a', 'b>b', 'b>b']],
     [
       'endpoints are lent to another zone',
       equalZones,
@@ -64,7 +64,7 @@ t.test('mode Auto: zones get endpoints in proportion to their CPUs, local endpoi
     ['one zone only', [makeNode('x', 'a', '4')], makeEndpoints('a', 'a'), ['a>', 'a>']],
     ['a node without a zone', [...equalZones, makeNode('z', '', '4')], makeEndpoints('a', 'b'), ['a>', 'b>']],
     ['an endpoint without a zone', equalZones, makeEndpoints('a', ''), ['a>', '>']],
-    ['too unfair', [makeNode('x', 'a', '9'), makeNode('y', 'b', '1')], makeEndpoints('a', 'b'), ['a>', 'b>']],
+    ["no hints if one endpoint would be overloaded", [makeNode('x', 'a', '9'), makeNode('y', 'b', '1')], makeEndpoints('a', 'b'), ['a>', 'b>']],
     [
       'control planes do not count',
       [...equalZones, makeNode('z', '', '4', { 'node-role.kubernetes.io/control-plane': '' })],

@@ -119,8 +119,8 @@ t.test('Table rows are parsed, sorted by column and searched', async (t) => {
   t.equal(table.columns[3]?.priority, 1);
   const namesSortedBy = (column: number, descending = false) =>
     [...rows].sort(compareRows(table.columns, { column, descending })).map(({ name }) => name);
-  t.strictSame(namesSortedBy(0), ['a', 'a9', 'a10', 'b'], 'numbers in names count');
-  t.strictSame(namesSortedBy(1), ['a9', 'a10', 'b', 'a'], 'numbers as numbers');
+  t.strictSame(namesSortedBy(0), ['a', 'a9', 'a10', 'b'], "numbers within names sort numerically");
+  t.strictSame(namesSortedBy(1), ['a9', 'a10', 'b', 'a'], "integer columns sort by value");
   t.strictSame(namesSortedBy(2), ['a9', 'a10', 'b', 'a'], 'the youngest first');
   t.strictSame(namesSortedBy(2, true), ['a', 'b', 'a10', 'a9']);
   const [row] = rows;

@@ -132,7 +132,7 @@ t.test(
     liveData.createHealthHandler().onOpen((frame) => frames.push(JSON.parse(frame)) > 0, t.fail);
     readyComponents.delete('apiserver-1');
     await advanceTime(3_000);
-    t.strictSame(disconnectedNames, ['apiserver-1'], 'watches leave an apiserver that has lost etcd');
+    t.strictSame(disconnectedNames, ['apiserver-1'], "the proxy disconnects from an apiserver that has lost etcd");
     const etcdLostAtMs = context.world.clock.nowMs();
     simulation.crash('etcd-raft-0');
     await advanceTime(10_000);

@@ -337,7 +337,7 @@ t.test('a recording can be viewed at any moment', async (t) => {
     ],
     'a message that both ends report counts once',
   );
-  t.strictSame(playback.flowsBetween(10, 11), [], 'from exclusive');
+  t.strictSame(playback.flowsBetween(10, 11), [], "the start of the range is exclusive");
   t.strictSame(playback.faultsAt(19), []);
   t.equal(playback.faultsAt(25)[0]?.state, 'active');
   t.equal(playback.faultsAt(45)[0]?.state, 'healed');

@@ -103,7 +103,7 @@ t.test('an event links to the incident of its component and time', async (t) => 
   const linkedIncidentId = (name: string, atMs: number) =>
     findRelatedIncident({ name, atMs, text: '', tone: 'bad' }, incidents)?.id;
   t.equal(linkedIncidentId('etcd-raft-0', 10_005), 1);
-  t.equal(linkedIncidentId('etcd-raft-1', 60_300), 2, 'the election');
+  t.equal(linkedIncidentId('etcd-raft-1', 60_300), 2, "an event of another member links to the etcd incident");
   t.equal(linkedIncidentId('node-1', 61_000), 3);
   t.equal(linkedIncidentId('etcd-raft-0', 30_000), undefined);
 });

@@ -87,11 +87,11 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
     'follower 2 a',
     'requestVoteReply term=2 refused',
   ],
-  ['a candidate has voted for itself', createCandidate, voteRequest, 'candidate 3', 'requestVoteReply term=3 refused'],
+  ["a candidate refuses to vote for a rival", createCandidate, voteRequest, 'candidate 3', 'requestVoteReply term=3 refused'],
   ['a candidate follows the winner', createCandidate, heartbeat, 'follower 3 c', 'heartbeatReply term=3 round=1'],
   ['an old request for votes is ignored', restartMember, { ...voteRequest, term: 1 }, 'follower 2'],
-  ['a follower stays with a live leader', createFollower, { ...voteRequest, term: 3 }, 'follower 2 a'],
-  ['a commit names the leader', restartMember, { type: 'commit', commit: 1 }, 'follower 2 c'],
+  ["a follower ignores vote requests while it hears from its leader", createFollower, { ...voteRequest, term: 3 }, 'follower 2 a'],
+  ["a commit message makes its sender the known leader", restartMember, { type: 'commit', commit: 1 }, 'follower 2 c'],
   ['a pre-vote does not count as a vote', createCandidate, { type: 'preVoteReply', granted: true }, 'candidate 3'],
   [
     'a pre-vote for the next term does not count as a vote',
@@ -106,18 +106,18 @@ const cases: [title: string, start: () => Raft, MessageBody, state: string, repl
     'preCandidate 2',
   ],
   [
-    'a pre-vote counts for one term',
+    "a pre-vote for a different term is ignored",
     createPreCandidate,
     { type: 'preVoteReply', granted: true, term: 4 },
     'preCandidate 2',
   ],
   [
-    'a refusal brings a newer term',
+    "a pre-candidate adopts the newer term of a refused pre-vote",
     createPreCandidate,
     { type: 'preVoteReply', granted: false, term: 7 },
     'follower 7',
   ],
-  ['one refusal decides nothing', createCandidate, { type: 'requestVoteReply', granted: false }, 'candidate 3'],
+  ["a candidate keeps campaigning after one refused vote", createCandidate, { type: 'requestVoteReply', granted: false }, 'candidate 3'],
   ['a candidate ignores TimeoutNow', createCandidate, { type: 'timeoutNow' }, 'candidate 3'],
 ];
 for (const [title, setUp, message, state, reply] of cases)

@@ -151,7 +151,7 @@ await t.test('an incident stays readable under the same ID after its steps have 
 
 for (const isClusterStop of [true, false])
   await t.test(
-    `a component that stops together with history-0 is ${isClusterStop ? 'no incident if all stop' : 'an incident if others run on'}`,
+    `a component that stops together with history-0 is ${isClusterStop ? 'no incident if all stop' : "an incident if others keep running"}`,
     async (t) => {
       const { simulation, advanceSeconds, source, history, run, restartHistory, startSource, queryHistory } = await setUp();
       source.tracer.recordStep({

@@ -39,7 +39,7 @@ const chosenOctets = (endpoints: Endpoint[], options: { zone?: string; local?: b
 t.test('zone hints apply if all ready endpoints have them and one names this zone', async (t) => {
   const onePerZone = [createEndpoint('1', zoneHint('a')), createEndpoint('2', zoneHint('b'))];
   const cases: readonly (readonly [string, Endpoint[], { zone?: string; local?: boolean }, string[]])[] = [
-    ['own zone', onePerZone, { zone: 'a' }, ['1']],
+    ["a hint names the zone of this node", onePerZone, { zone: 'a' }, ['1']],
     ['no zone is known', onePerZone, {}, ['1', '2']],
     ['no hint names this zone', onePerZone, { zone: 'c' }, ['1', '2']],
     ['one endpoint has no hint', [...onePerZone, createEndpoint('3', {})], { zone: 'a' }, ['1', '2', '3']],

@@ -26,7 +26,7 @@ t.test('a container is cleaned up even if the kubelet died before recording its 
   t.teardown(() => world.disk.remove(directory));
   for (const name of ['known', 'unknown', 'taken-up']) api.putPod(shellPod(name, 'exec sleep 60'));
   const isRunning = (name: string) => api.pod(name)?.status?.phase === 'Running';
-  await eventually('they run', () => ['known', 'unknown', 'taken-up'].every(isRunning));
+  await eventually("all three pods are running", () => ['known', 'unknown', 'taken-up'].every(isRunning));
   await kubelet.stop();
   /**
    * Simulates a kubelet that was killed after starting a container, but before saving its process to
@@ -118,7 +118,7 @@ t.test('after a node restart, a pod runs its init containers again, even in a mo
   await kubelet.stop();
   api.remove('pods', `default/${name}`);
   kubelet = await startKubelet(newDirectory, api);
-  await eventually('the next kubelet releases its memory', () => !existsSync(`/dev/shm/kubelab-uid-${name}`));
+  await eventually("the restarted kubelet removes the in-memory volume", () => !existsSync(`/dev/shm/kubelab-uid-${name}`));
 });
 
 t.test('a new pause process increments the attempt of its sandbox', async (t) => {

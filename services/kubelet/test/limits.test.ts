@@ -17,7 +17,7 @@ const withStorageLimit = (amount: string) => ({ resources: { limits: { 'ephemera
 t.test("each exceeded storage limit has Kubernetes' eviction message", async (t) => {
   const emptyDir = { volumes: [{ name: 'cache', emptyDir: { sizeLimit: '1Mi' } }] };
   const cases: readonly [string, Pod, Partial<LocalStorageUsage>, string | undefined][] = [
-    ['a full volume', shellPod('p', '', emptyDir), { bytesByVolume: new Map([['cache', mebibyte]]) }, undefined],
+    ["a volume exactly at its limit", shellPod('p', '', emptyDir), { bytesByVolume: new Map([['cache', mebibyte]]) }, undefined],
     [
       'a volume over its limit',
       shellPod('p', '', emptyDir),
@@ -25,13 +25,13 @@ t.test("each exceeded storage limit has Kubernetes' eviction message", async (t)
       'Usage of EmptyDir volume "cache" exceeds the limit "1Mi". ',
     ],
     [
-      'the pod',
+      "a pod over its total limit",
       shellPod('p', '', {}, withStorageLimit('1Mi')),
       { totalBytes: 2 * mebibyte },
       'Pod ephemeral local storage usage exceeds the total limit of containers 1Mi. ',
     ],
     [
-      'a container',
+      "a container over its limit",
       shellPod('p', '', {}, withStorageLimit('1Mi')),
       { bytesByContainer: new Map([['main', 2 * mebibyte]]) },
       'Container main exceeded its local ephemeral storage limit "1Mi". ',

@@ -206,7 +206,7 @@ t.test('a restarted kubelet kills the exec commands of the previous process', as
   const api = new PodApi();
   const firstKubelet = await startKubelet(directory, api);
   api.putPod(shellPod('again', 'sleep 60'));
-  await eventually('it runs', () => api.pod('again')?.status?.phase === 'Running');
+  await eventually("the pod is running", () => api.pod('again')?.status?.phase === 'Running');
   const { caller } = openStream(
     firstKubelet,
     'kubelet.exec',

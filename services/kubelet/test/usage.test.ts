@@ -152,7 +152,7 @@ t.test('a pod that terminates between two samples still gets a data point', asyn
   };
   const sampler = new UsageSampler({ ...dependencies, pods: () => [], allocatable: {} });
   api.putPod(shellPod('brief', 'exec sleep 60', { restartPolicy: 'Never' }));
-  await eventually('it runs', () => mainContainerStatus(api.pod('brief'))?.state?.running);
+  await eventually("the container is running", () => mainContainerStatus(api.pod('brief'))?.state?.running);
   const containerIds = (await runtime.ListContainers()).map(({ id }) => id);
   await sampler.onContainersStarted(containerIds);
   for (const id of containerIds) await runtime.StopContainer(id, 0);

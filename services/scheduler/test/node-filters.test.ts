@@ -65,7 +65,7 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: 'memory',
+    title: "too little memory",
     incomingPod: makePod('p', withRequests('1', '9Gi')),
     nodes: [node('a')],
     expected: noNodesMessage(1, '1 Insufficient memory'),
@@ -84,7 +84,7 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: 'a pod that asks for nothing fits a full node',
+    title: "a pod without requests fits on a full node",
     incomingPod: makePod('p'),
     nodes: [node('a')],
     boundPods: [makePod('x', { on: 'a', ...withRequests('4') })],
@@ -143,7 +143,7 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient ephemeral-storage'),
   },
   {
-    title: 'the largest init container, not their sum',
+    title: "init containers count with their maximum request, not their sum",
     incomingPod: makePod('p', {
       ...withRequests('1'),
       initContainers: [makeContainer({ cpu: '3' }), makeContainer({ cpu: '3' })],
@@ -158,7 +158,7 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: 'a sidecar runs beside the containers',
+    title: "sidecar requests are added to app container requests",
     incomingPod: makePod('p', {
       ...withRequests('3'),
       initContainers: [makeContainer({ cpu: '2' }, { restartPolicy: 'Always' })],
@@ -167,7 +167,7 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: 'a sidecar runs beside later init containers',
+    title: "sidecar requests are added to those of later init containers",
     incomingPod: makePod('p', {
       ...withRequests('1'),
       initContainers: [makeContainer({ cpu: '2' }, { restartPolicy: 'Always' }), makeContainer({ cpu: '3' })],
@@ -176,13 +176,13 @@ const resourceCases: readonly FilterCase[] = [
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: 'overhead comes on top',
+    title: "pod overhead is added to the requests",
     incomingPod: makePod('p', { ...withRequests('4'), overhead: { cpu: '1m' } }),
     nodes: [node('a')],
     expected: noNodesMessage(1, '1 Insufficient cpu'),
   },
   {
-    title: 'requests of the whole pod replace the sum',
+    title: "pod-level requests override container requests",
     incomingPod: makePod('p', { ...withRequests('5'), resources: { requests: { cpu: '2' } } }),
     nodes: [node('a')],
     expected: 'a',
@@ -248,13 +248,13 @@ const placementCases: readonly FilterCase[] = [
     expected: 'a',
   },
   {
-    title: 'another value',
+    title: "a toleration with a different value does not match",
     incomingPod: podWithTolerations({ key: 'k', operator: 'Equal', value: 'w' }),
     nodes: [taintedNode('NoSchedule')],
     expected: untoleratedTaintMessage,
   },
   {
-    title: 'another effect',
+    title: "a toleration with a different effect does not match",
     incomingPod: podWithTolerations({ key: 'k', operator: 'Exists', effect: 'NoExecute' }),
     nodes: [taintedNode('NoSchedule')],
     expected: untoleratedTaintMessage,
@@ -272,7 +272,7 @@ const placementCases: readonly FilterCase[] = [
     expected: untoleratedTaintMessage,
   },
   {
-    title: 'one untolerated taint is enough',
+    title: "a single untolerated taint rules out the node",
     incomingPod: podWithTolerations({ key: 'k', operator: 'Exists' }),
     nodes: [
       node('a', {
@@ -344,7 +344,7 @@ const placementCases: readonly FilterCase[] = [
     expected: noNodesMessage(2, "2 node(s) didn't satisfy plugin(s) [NodeAffinity]"),
   },
   {
-    title: 'matchFields of a node that is full: others are not looked at',
+    title: "if matchFields names a full node, no other node is evaluated",
     incomingPod: {
       ...podWithAffinity('metadata.name', 'In', ['a'], 'matchFields'),
       spec: { ...podWithAffinity('metadata.name', 'In', ['a'], 'matchFields').spec, ...withRequests('5') },
@@ -363,7 +363,7 @@ const placementCases: readonly FilterCase[] = [
     expected: affinityMismatchMessage,
   },
   {
-    title: 'terms are alternatives',
+    title: "node selector terms are ORed",
     incomingPod: makePod('p', {
       affinity: {
         nodeAffinity: {
@@ -380,7 +380,7 @@ const placementCases: readonly FilterCase[] = [
     expected: 'a',
   },
   {
-    title: 'in a term everything must hold',
+    title: "expressions within a term are ANDed",
     incomingPod: makePod('p', {
       affinity: {
         nodeAffinity: {
@@ -440,14 +440,14 @@ profiles:
     expected: portConflictMessage,
   },
   {
-    title: 'another protocol',
+    title: "the same host port with a different protocol does not conflict",
     incomingPod: podWithHostPort('p', 80),
     nodes: [node('a')],
     boundPods: [podWithHostPort('x', 80, { on: 'a', protocol: 'UDP' })],
     expected: 'a',
   },
   {
-    title: 'another address',
+    title: "the same host port on a different IP does not conflict",
     incomingPod: podWithHostPort('p', 80, { hostIP: '127.0.0.1' }),
     nodes: [node('a')],
     boundPods: [podWithHostPort('x', 80, { on: 'a', hostIP: '127.0.0.2' })],
@@ -477,7 +477,7 @@ const messageCases: readonly FilterCase[] = [
     ),
   },
   {
-    title: '10 sorts before 2',
+    title: "counts in the message are sorted as text, so 10 precedes 2",
     incomingPod: makePod('p', withRequests('5')),
     nodes: [
       ...Array.from({ length: 10 }, (_, index) => node(`n${index}`)),

@@ -40,7 +40,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
   expected: string | readonly string[];
 })[] = [
   {
-    title: 'affinity: into the zone of the pod',
+    title: "affinity: selects the zone of the matching pod",
     incomingPod: makePod('p', withAffinity(termForApp('db'))),
     pods: [dbPodOn('b1')],
     expected: 'b1',
@@ -52,7 +52,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'a1',
   },
   {
-    title: 'affinity: the second of a group follows the first',
+    title: "affinity: the second pod of a group joins the zone of the first pod",
     incomingPod: makePod('p', { labels: { app: 'db' }, ...withAffinity(termForApp('db')) }),
     pods: [dbPodOn('b1')],
     expected: 'b1',
@@ -70,7 +70,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'b1',
   },
   {
-    title: 'affinity: namespaces by their labels',
+    title: "affinity: namespaceSelector selects namespaces by label",
     incomingPod: makePod('p', withAffinity(termForApp('db', { namespaceSelector: { matchLabels: { tier: 'prod' } } }))),
     pods: [dbPodOn('b1', { namespace: 'prod' }), dbPodOn('a1', { namespace: 'dev' })],
     listers: { namespaces },
@@ -84,7 +84,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'b1',
   },
   {
-    title: 'affinity: a node without the label',
+    title: "affinity: a node without the topology label is rejected",
     incomingPod: makePod('p', withAffinity(termForApp('db', { topologyKey: 'rack' }))),
     pods: [dbPodOn('b1')],
     expected: affinityMismatch,
@@ -123,19 +123,19 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'b1',
   },
   {
-    title: 'anti-affinity: out of the zone',
+    title: "anti-affinity: avoids the zone of the matching pod",
     incomingPod: makePod('p', withAntiAffinity(termForApp('db'))),
     pods: [dbPodOn('a1')],
     expected: 'b1',
   },
   {
-    title: 'anti-affinity: by host',
+    title: "anti-affinity: avoids the hosts of matching pods",
     incomingPod: makePod('p', withAntiAffinity(termForApp('db', perHost))),
     pods: [dbPodOn('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
     expected: 'a2',
   },
   {
-    title: 'anti-affinity: nowhere left',
+    title: "anti-affinity: unschedulable if every zone has a matching pod",
     incomingPod: makePod('p', withAntiAffinity(termForApp('db'))),
     pods: [dbPodOn('a1'), makePod('y', { on: 'b1', labels: { app: 'db' } })],
     expected: noNodesMessage("node(s) didn't match pod anti-affinity rules"),
@@ -159,7 +159,7 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'b1',
   },
   {
-    title: 'symmetry: everywhere',
+    title: "symmetry: unschedulable if existing pods rule out every zone",
     incomingPod: makePod('p', { labels: { app: 'web' } }),
     pods: [dbPodOn('a1', withAntiAffinity(termForApp('web'))), makePod('y', { on: 'b1', ...withAntiAffinity(termForApp('web')) })],
     expected: noNodesMessage("node(s) didn't satisfy existing pods anti-affinity rules"),
@@ -171,14 +171,14 @@ const filterCases: readonly (Partial<ClusterOptions> & {
     expected: 'b1',
   },
   {
-    title: 'symmetry: by the labels of the namespace',
+    title: "symmetry: the namespaceSelector of an existing pod applies",
     incomingPod: makePod('p', { labels: { app: 'web' }, namespace: 'prod' }),
     pods: [dbPodOn('a1', withAntiAffinity(termForApp('web', { namespaceSelector: { matchLabels: { tier: 'prod' } } })))],
     listers: { namespaces },
     expected: 'b1',
   },
   {
-    title: 'reasons of different nodes',
+    title: "the message combines the reasons of all nodes",
     incomingPod: makePod('p', { labels: { app: 'web' }, ...withAffinity(termForApp('db')) }),
     pods: [dbPodOn('a1', withAntiAffinity(termForApp('web')))],
     expected: "0/3 nodes are available: 1 node(s) didn't match pod affinity rules, 2 node(s) didn't satisfy existing pods anti-affinity rules.",
@@ -207,7 +207,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   expected: Record<string, number> | undefined;
 })[] = [
   {
-    title: 'preferred: the zone with the pod',
+    title: "preferred affinity favors the zone of the matching pod",
     incomingPod: makePod('p', preferredAffinity(5, 'db')),
     pods: [dbPodOn('a1')],
     expected: { a1: 100, a2: 100, b1: 0 },
@@ -223,7 +223,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
     expected: { a1: 100, a2: 100, b1: 0 },
   },
   {
-    title: 'preferred anti: away from the pod',
+    title: "preferred anti-affinity favors other zones",
     incomingPod: makePod('p', preferredAntiAffinity(5, 'db')),
     pods: [dbPodOn('a1')],
     expected: { a1: 0, a2: 0, b1: 100 },

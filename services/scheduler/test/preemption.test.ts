@@ -46,7 +46,7 @@ const cases: readonly Case[] = [
     expectedMessage: noNodesMessage(1, 'Insufficient cpu'),
   },
   {
-    title: 'only as many as needed, the least important',
+    title: "only the lowest-priority pod is preempted if that frees enough",
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a', { priority: 5 }), lowPriorityPod('y', 'a', { priority: 1 })],
     preemptor: highPriorityPod({ ...withRequests('2') }),
@@ -54,7 +54,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y'],
   },
   {
-    title: 'all that are needed',
+    title: "several pods are preempted if necessary",
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a'), lowPriorityPod('y', 'a')],
     expectedNode: 'a',
@@ -85,13 +85,13 @@ const cases: readonly Case[] = [
     expectedMessage: `${noNodesMessage(1, 'Insufficient cpu')}${notHelpfulSuffix(1)}`,
   },
   {
-    title: 'a taint is not helped by preemption',
+    title: "preemption does not help with an untolerated taint",
     nodes: [node('a', { taints: [{ key: 'k', effect: 'NoSchedule' }] })],
     pods: [lowPriorityPod('x', 'a')],
     expectedMessage: `${noNodesMessage(1, 'node(s) had untolerated taint(s)')}${notHelpfulSuffix(1)}`,
   },
   {
-    title: 'reasons of several nodes',
+    title: "the message combines the reasons of all nodes",
     nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [lowPriorityPod('x', 'a', { priority: 100 })],
     expectedMessage:
@@ -114,7 +114,7 @@ const cases: readonly Case[] = [
     expectedMessage: `${noNodesMessage(1, 'Insufficient cpu')} no new claims to deallocate, preemption: not eligible due to preemptionPolicy=Never.`,
   },
   {
-    title: 'the node without a violated budget',
+    title: "prefers a node where no PodDisruptionBudget is violated",
     nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...withBudgets(makeBudget('x', 0)),
@@ -122,7 +122,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y'],
   },
   {
-    title: 'a budget that allows it',
+    title: "a PodDisruptionBudget with disruptions left does not protect a pod",
     nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...withBudgets(makeBudget('x', 1)),
@@ -130,7 +130,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['x'],
   },
   {
-    title: 'a budget holds only as long as there is another way',
+    title: "a PodDisruptionBudget is violated if there is no alternative",
     nodes: [nodeA],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } })],
     ...withBudgets(makeBudget('x', 0)),
@@ -138,7 +138,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['x'],
   },
   {
-    title: 'a pod that is evicted already violates nothing',
+    title: "a pod that is already being evicted does not count against its budget",
     nodes: [nodeA, nodeB],
     pods: [lowPriorityPod('x', 'a', { labels: { app: 'x' } }), lowPriorityPod('y', 'b', { priority: 5 })],
     ...withBudgets(makeBudget('x', 0, { x: 'now' })),
@@ -162,7 +162,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y'],
   },
   {
-    title: 'the smallest sum of priorities',
+    title: "prefers the node with the smallest sum of victim priorities",
     nodes: [nodeA, nodeB],
     pods: [
       lowPriorityPod('x1', 'a', { priority: 5, ...withRequests('2') }),
@@ -175,7 +175,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y1', 'y2'],
   },
   {
-    title: 'the fewest victims',
+    title: "prefers the node with the fewest victims",
     nodes: [nodeA, nodeB],
     pods: [
       lowPriorityPod('x1', 'a', { ...withRequests('2') }),
@@ -187,7 +187,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y'],
   },
   {
-    title: 'the latest start',
+    title: "prefers the node whose victims started most recently",
     nodes: [nodeA, nodeB],
     pods: [
       lowPriorityPod('x', 'a', { startTime: '2026-01-01T00:00:00Z' }),
@@ -197,7 +197,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['y'],
   },
   {
-    title: 'a host port is made free',
+    title: "a pod is preempted to free its host port",
     nodes: [nodeA],
     pods: [makePod('x', { on: 'a', containers: [{ name: 'c', ports: [{ containerPort: 80, hostPort: 80 }] }] })],
     preemptor: makePod('high', {
@@ -208,7 +208,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['x'],
   },
   {
-    title: 'anti-affinity of a victim no longer objects',
+    title: "a pod whose anti-affinity blocks the preemptor is preempted",
     nodes: [nodeA],
     pods: [
       makePod('x', {
@@ -227,7 +227,7 @@ const cases: readonly Case[] = [
     expectedVictims: ['x'],
   },
   {
-    title: 'spreading counts without the victims',
+    title: "a pod is preempted to satisfy a topology spread constraint",
     nodes: [nodeA, node('b', { unschedulable: true })],
     pods: [makePod('x', { on: 'a', labels: { app: 's' } })],
     preemptor: makePod('high', {

@@ -227,21 +227,21 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
       plugin: 'NodeResourcesFit',
       pendingPod: makePod('p', withRequests('2')),
       event: nodeAdded('b'),
-      title: 'a large node comes',
+      title: "a large enough node is added",
       requeues: true,
     },
     {
       plugin: 'NodeResourcesFit',
       pendingPod: makePod('p', withRequests('5')),
       event: nodeAdded('b'),
-      title: 'a small node comes',
+      title: "a node that is too small is added",
       requeues: false,
     },
     {
       plugin: 'NodeResourcesFit',
       pendingPod: makePod('p', withRequests('2')),
       event: nodeUpdated('Node/UpdateAllocatable', { cpu: '1' }, { cpu: '3' }),
-      title: 'a node grows',
+      title: "allocatable CPU increases",
       requeues: true,
     },
     {
@@ -255,14 +255,14 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
       plugin: 'TaintToleration',
       pendingPod: makePod('p'),
       event: nodeUpdated('Node/UpdateTaint', withTaint, {}),
-      title: 'the taint goes',
+      title: "the taint is removed",
       requeues: true,
     },
     {
       plugin: 'TaintToleration',
       pendingPod: makePod('p'),
       event: nodeUpdated('Node/UpdateTaint', {}, withTaint),
-      title: 'a taint comes',
+      title: "a taint is added",
       requeues: false,
     },
     { plugin: 'TaintToleration', pendingPod: makePod('p'), event: podDeleted, title: 'a pod goes', requeues: false },
@@ -277,21 +277,21 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
       plugin: 'NodeUnschedulable',
       pendingPod: makePod('p'),
       event: nodeAdded('b', { unschedulable: true }),
-      title: 'a cordoned node comes',
+      title: "a cordoned node is added",
       requeues: false,
     },
     {
       plugin: 'NodeAffinity',
       pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'y' } }),
-      title: 'the label comes',
+      title: "a node gets the required label",
       requeues: true,
     },
     {
       plugin: 'NodeAffinity',
       pendingPod: makePod('p', { nodeSelector: { x: 'y' } }),
       event: nodeUpdated('Node/UpdateLabel', {}, { labels: { x: 'z' } }),
-      title: 'another label comes',
+      title: "a node gets a different label value",
       requeues: false,
     },
     {
@@ -340,28 +340,28 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
       plugin: 'PodTopologySpread',
       pendingPod: makePod('p', webSpread),
       event: { kind: 'AssignedPod/Add', pod: { after: webPod() } },
-      title: 'a pod it counts comes',
+      title: "a matching pod is added",
       requeues: true,
     },
     {
       plugin: 'PodTopologySpread',
       pendingPod: makePod('p', webSpread),
       event: podDeleted,
-      title: 'a pod it does not count goes',
+      title: "an unrelated pod is deleted",
       requeues: false,
     },
     {
       plugin: 'PodTopologySpread',
       pendingPod: makePod('p', webSpread),
       event: nodeAdded('b'),
-      title: 'a domain comes',
+      title: "a node adds a topology domain",
       requeues: true,
     },
     {
       plugin: 'NodePorts',
       pendingPod: makePod('p', { containers: [{ name: 'c', ports: [{ containerPort: 1, hostPort: 80 }] }] }),
       event: podDeleted,
-      title: 'a pod without the port goes',
+      title: "a pod without the host port is deleted",
       requeues: false,
     },
     {
@@ -376,7 +376,7 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
           }),
         },
       },
-      title: 'the pod with the port goes',
+      title: "the pod that uses the host port is deleted",
       requeues: true,
     },
     {
@@ -390,7 +390,7 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
           metadata: { name: 'data', namespace: 'default' },
         },
       },
-      title: 'its claim changes',
+      title: "a PVC of the pod changes",
       requeues: true,
     },
     {
@@ -404,13 +404,13 @@ const hintCases: readonly { plugin: string; pendingPod: Pod; event: ClusterEvent
           metadata: { name: 'other', namespace: 'default' },
         },
       },
-      title: 'another claim changes',
+      title: "an unrelated PVC changes",
       requeues: false,
     },
   ];
 
 for (const { plugin, pendingPod, event, title, requeues } of hintCases) {
-  t.test(`hint of ${plugin}: ${title}: ${requeues ? 'try again' : 'wait on'}`, async (t) => {
+  t.test(`hint of ${plugin}: ${title}: ${requeues ? 'try again' : "keep waiting"}`, async (t) => {
     const { queue, addPod, rejectNext } = setUp();
     addPod(pendingPod);
     rejectNext(plugin);

@@ -36,7 +36,7 @@ const withImage = (sizeMi: number, name = 'web:latest') => ({
 const cases: readonly Case[] = [
   // 3 of 4 CPUs and 6 of 8 GiB remain free, so both resources score 75.
   {
-    title: 'LeastAllocated: the mean of what is left',
+    title: "LeastAllocated: averages the free percentage of CPU and memory",
     plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
@@ -59,7 +59,7 @@ const cases: readonly Case[] = [
     expected: { a: 97, b: 97 },
   },
   {
-    title: 'MostAllocated packs',
+    title: "MostAllocated prefers the fuller node",
     plugin: fitPlugin,
     incomingPod: makePod('p', withRequests('1', '2Gi')),
     nodes: twoNodes,
@@ -108,7 +108,7 @@ const cases: readonly Case[] = [
     config: configWithStrategy('{ type: MostAllocated, resources: [{ name: example.com/gpu, weight: 1 }] }'),
   },
   {
-    title: 'an extended resource does not count for others',
+    title: "an extended resource is ignored for pods that do not request it",
     plugin: fitPlugin,
     incomingPod: makePod('p'),
     nodes: [node('a', { extraResources: { 'example.com/gpu': '2' } }), node('b')],
@@ -131,7 +131,7 @@ const cases: readonly Case[] = [
     expected: { a: 75, b: 75 },
   },
   {
-    title: 'balance: a pod that evens out',
+    title: "balance: prefers the node whose utilization the pod evens out",
     plugin: balancePlugin,
     incomingPod: makePod('p', withRequests('1', '4Gi')),
     nodes: twoNodes,
@@ -152,7 +152,7 @@ const cases: readonly Case[] = [
     nodes: [node('a', { labels: { x: '' } }), node('b', { labels: { x: '', y: '' } }), node('c')],
     expected: { a: 25, b: 100, c: 0 },
   },
-  { title: 'nothing preferred', plugin: 'NodeAffinity', incomingPod: makePod('p'), nodes: twoNodes, expected: undefined },
+  { title: "no score without preferred terms", plugin: 'NodeAffinity', incomingPod: makePod('p'), nodes: twoNodes, expected: undefined },
   {
     title: 'PreferNoSchedule taints count against a node',
     plugin: 'TaintToleration',
@@ -169,7 +169,7 @@ const cases: readonly Case[] = [
   },
   // A 512 MiB image on half of the nodes counts as 256 MiB, which scores 100 * (256 - 23) / (1000 - 23).
   {
-    title: 'images that are there, damped by how few nodes have them',
+    title: "image size is scaled by the fraction of nodes that have the image",
     plugin: 'ImageLocality',
     incomingPod: makePod('p'),
     nodes: [node('a', withImage(512)), node('b')],

@@ -51,9 +51,9 @@ const inZoneA = {
 const taintedNodeInZoneC = node('c1', { labels: { [zoneLabel]: 'c' }, taints: [{ key: 'k', effect: 'NoSchedule' }] });
 
 const filterCases: readonly (Partial<ClusterOptions> & { title: string; incomingPod: Pod; expected: string })[] = [
-  { title: 'the emptier zone', incomingPod: podWithSpread(makeConstraint()), pods: [boundPod('a1')], expected: 'b1' },
+  { title: "the zone with fewer matching pods is chosen", incomingPod: podWithSpread(makeConstraint()), pods: [boundPod('a1')], expected: 'b1' },
   {
-    title: 'even zones, either of them',
+    title: "any zone is allowed if the zones are balanced",
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1'), boundPod('b1')],
     expected: 'a2',
@@ -74,19 +74,19 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
     expected: 'a2',
   },
   {
-    title: 'no place keeps the skew',
+    title: "unschedulable if the only node within maxSkew is full",
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1')],
     nodes: [nodes[0] ?? node('x'), node('b1', { labels: { [zoneLabel]: 'b' }, cpu: '0', pods: '0' })],
     expected: "0/2 nodes are available: 1 Too many pods, 1 node(s) didn't match pod topology spread constraints.",
   },
   {
-    title: 'a node without the label',
+    title: "a node without the topology label is rejected",
     incomingPod: podWithSpread(makeConstraint({ topologyKey: 'rack' })),
     expected: "0/3 nodes are available: 3 node(s) didn't match pod topology spread constraints (missing required label).",
   },
   {
-    title: 'nodes without the label are no domain',
+    title: "nodes without the topology label do not form a domain",
     incomingPod: podWithSpread(makeConstraint()),
     nodes: [...nodes, node('c')],
     pods: [boundPod('a1'), boundPod('b1')],
@@ -105,7 +105,7 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
     expected: 'b1',
   },
   {
-    title: 'other pods do not count',
+    title: "pods that do not match the selector do not count",
     incomingPod: podWithSpread(makeConstraint()),
     pods: [boundPod('a1', { app: 'b' }), boundPod('b1')],
     expected: 'a2',
@@ -117,7 +117,7 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
     expected: 'b1',
   },
   {
-    title: 'minDomains: too few domains count as an empty one',
+    title: "minDomains: with too few domains, the global minimum is 0",
     incomingPod: podWithSpread(makeConstraint({ minDomains: 3 })),
     pods: [boundPod('a1'), boundPod('b1')],
     expected: skewMessage(3),
@@ -129,7 +129,7 @@ const filterCases: readonly (Partial<ClusterOptions> & { title: string; incoming
     expected: 'a2',
   },
   {
-    title: 'nodeAffinityPolicy Honor: domains it may not use do not count',
+    title: "nodeAffinityPolicy Honor: domains excluded by node affinity do not count",
     incomingPod: {
       ...podWithSpread(makeConstraint()),
       spec: { ...podWithSpread(makeConstraint()).spec, containers: [], ...inZoneA },
@@ -218,7 +218,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   // Zone a has two pods, so its raw score is round(2 * ln 4) = 3, and that of zone b is 0. Normalization
   // inverts the order.
   {
-    title: 'fewer is better',
+    title: "a zone with fewer matching pods scores higher",
     incomingPod: podWithSpread(softConstraint()),
     pods: [boundPod('a1'), boundPod('a2')],
     expected: { a1: 0, a2: 0, b1: 100 },
@@ -236,7 +236,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
     expected: { a1: 80, a2: 80, b1: 100 },
   },
   {
-    title: 'a node without the label gets nothing',
+    title: "a node without the topology label scores 0",
     incomingPod: podWithSpread(softConstraint()),
     nodes: [...nodes, node('c')],
     pods: [boundPod('a1')],
@@ -266,13 +266,13 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
   },
   { title: 'defaults: a bare pod', incomingPod: podWithoutConstraints, pods: [boundPod('a1')], expected: undefined },
   {
-    title: 'defaults: none when the pod has its own',
+    title: "defaults: not applied to a pod with explicit constraints",
     incomingPod: podWithSpread(makeConstraint({ maxSkew: 9 })),
     listers: { services },
     expected: undefined,
   },
   {
-    title: 'defaults of the profile',
+    title: "defaultConstraints replace the system defaults",
     incomingPod: podWithoutConstraints,
     listers: { services },
     pods: [boundPod('a1')],
@@ -282,7 +282,7 @@ const scoreCases: readonly (Partial<ClusterOptions> & {
     ),
   },
   {
-    title: 'an empty list of the profile',
+    title: "an empty defaultConstraints list disables scoring",
     incomingPod: podWithoutConstraints,
     listers: { services },
     pods: [boundPod('a1')],

@@ -33,17 +33,17 @@ interface Case extends Partial<ClusterOptions> {
 
 const cases: readonly Case[] = [
   {
-    title: 'a claim that is not there',
+    title: "a missing PVC",
     incomingPod: podWithPvcs('data'),
     expected: noNodesMessage('persistentvolumeclaim "data" not found'),
   },
   {
-    title: 'an ephemeral claim that is not made yet',
+    title: "an ephemeral volume whose PVC does not exist yet",
     incomingPod: makePod('p', { volumes: [{ name: 'v', ephemeral: {} }] }),
     expected: noNodesMessage('waiting for ephemeral volume controller to create the persistentvolumeclaim "p-v"'),
   },
   {
-    title: 'a claim that is lost',
+    title: "a PVC in the Lost phase",
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { volumeName: 'v' }, { status: { phase: 'Lost' } })],
     expected: noNodesMessage('persistentvolumeclaim "data" bound to non-existent persistentvolume "v"'),
@@ -55,13 +55,13 @@ const cases: readonly Case[] = [
     expected: noNodesMessage('persistentvolumeclaim "data" is being deleted'),
   },
   {
-    title: 'an unbound claim that does not wait for its pod',
+    title: "an unbound PVC with Immediate binding",
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { storageClassName: 'now' })],
     expected: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
   },
   {
-    title: 'an unbound claim of no class',
+    title: "an unbound PVC without a StorageClass",
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { storageClassName: '' })],
     expected: noNodesMessage('pod has unbound immediate PersistentVolumeClaims'),
@@ -74,14 +74,14 @@ const cases: readonly Case[] = [
     expected: 'b',
   },
   {
-    title: 'a bound volume that no node reaches',
+    title: "a bound PV whose node affinity matches no node",
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     volumes: [makePv('v', pinnedToNode('x'))],
     expected: noNodesMessage("2 node(s) didn't match PersistentVolume's node affinity"),
   },
   {
-    title: 'a bound volume that is not there',
+    title: "a PVC bound to a missing PV",
     incomingPod: podWithPvcs('data'),
     claims: [boundPvc('data', 'v')],
     expected: noNodesMessage('persistentvolume "v" not found'),
@@ -121,28 +121,28 @@ const cases: readonly Case[] = [
     expected: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
-    title: 'a volume that is promised to another claim',
+    title: "a PV pre-bound to another PVC",
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
     volumes: [makePv('v', { claimRef: { name: 'other', namespace: 'default' } })],
     expected: noNodesMessage("2 node(s) didn't find available persistent volumes to bind"),
   },
   {
-    title: 'a volume that names the claim',
+    title: "a PV pre-bound to this PVC",
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data')],
     volumes: [makePv('v', { ...pinnedToNode('b'), claimRef: { name: 'data', namespace: 'default' } })],
     expected: 'b',
   },
   {
-    title: 'two claims want two volumes',
+    title: "two PVCs need a node with two PVs",
     incomingPod: podWithPvcs('x', 'y'),
     claims: [makePvc('x'), makePvc('y')],
     volumes: [makePv('v1', pinnedToNode('a')), makePv('v2', pinnedToNode('b')), makePv('v3', pinnedToNode('b'))],
     expected: 'b',
   },
   {
-    title: 'a claim that is provisioned fits anywhere',
+    title: "a dynamically provisioned PVC fits any node",
     incomingPod: podWithPvcs('data'),
     claims: [makePvc('data', { storageClassName: 'made' })],
     expected: 'a',
@@ -154,7 +154,7 @@ const cases: readonly Case[] = [
     expected: 'b',
   },
   {
-    title: 'a node was selected before',
+    title: "the selected-node annotation determines the node",
     incomingPod: podWithPvcs('data'),
     claims: [
       makePvc(
@@ -211,7 +211,7 @@ const cases: readonly Case[] = [
     expected: 'b',
   },
   {
-    title: 'a disk that both only read',
+    title: "two pods can share a read-only disk",
     incomingPod: makePod('p', { volumes: [{ name: 'v', gcePersistentDisk: { pdName: 'd', readOnly: true } }] }),
     nodes: nodes.slice(0, 1),
     pods: [

@@ -220,7 +220,7 @@ export const leafRows: readonly ApplyCase[] = [
     expected: pod({ name: 'c', securityContext: { runAsGroup: 2 } }),
   },
   {
-    name: 'an object that is applied as {} stays, empty',
+    name: "applying {} empties a nested object but does not remove it",
     kind: podKind,
     steps: [
       apply('a', { spec: { volumes: [{ name: 'v', emptyDir: { medium: 'Memory' } }] } }),

@@ -10,7 +10,7 @@ const pathB = '.spec.containers[name="b"]';
  */
 export const listRows: readonly ApplyCase[] = [
   {
-    name: 'an item belongs to whoever applied it',
+    name: "a list item is owned by the manager that applied it",
     kind: podKind,
     steps: [apply('one', withContainerNames('a')), apply('two', withContainerNames('b'))],
     expected: withContainerNames('a', 'b'),
@@ -89,7 +89,7 @@ export const listRows: readonly ApplyCase[] = [
     expected: pod({ name: 'a', env: [{ name: 'Y', value: '2' }] }),
   },
   {
-    name: 'a key of two fields, one with a default',
+    name: "Service ports are keyed by port and protocol, and an omitted protocol means TCP",
     kind: serviceKind,
     steps: [
       apply('one', withPorts({ port: 80, protocol: 'TCP', targetPort: 1 })),

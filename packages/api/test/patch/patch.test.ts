@@ -113,7 +113,7 @@ const appendixA: readonly Row[] = [
 
 const additionalRows: readonly Row[] = [
   {
-    name: 'adding at the place of a member replaces it',
+    name: "adding an existing member replaces it",
     document: { a: 1 },
     patch: [{ op: 'add', path: '/a', value: 2 }],
     result: { a: 2 },
@@ -125,13 +125,13 @@ const additionalRows: readonly Row[] = [
     errorCode: 422,
   },
   {
-    name: 'null is a value',
+    name: "null can be added as a value",
     document: {},
     patch: [{ op: 'add', path: '/a', value: null }],
     result: { a: null },
   },
   {
-    name: 'an empty key is a key',
+    name: "the empty string is a valid key",
     document: {},
     patch: [{ op: 'add', path: '/', value: 1 }],
     result: { '': 1 },
@@ -191,19 +191,19 @@ const additionalRows: readonly Row[] = [
     errorCode: 422,
   },
   { name: 'an unknown operation', document: {}, patch: [{ op: 'increment', path: '/a' }], errorCode: 422 },
-  { name: 'no operation', document: {}, patch: [{ path: '/a' }], errorCode: 422 },
+  { name: "an operation without \"op\" fails", document: {}, patch: [{ path: '/a' }], errorCode: 422 },
   { name: 'an operation that is not an object', document: {}, patch: ['add'], errorCode: 400 },
-  { name: 'no value to add', document: {}, patch: [{ op: 'add', path: '/a' }], result: { a: null } },
-  { name: 'no value to test', document: { a: 1 }, patch: [{ op: 'test', path: '/a' }], errorCode: 422 },
+  { name: "add without a value adds null", document: {}, patch: [{ op: 'add', path: '/a' }], result: { a: null } },
+  { name: "test without a value compares with null", document: { a: 1 }, patch: [{ op: 'test', path: '/a' }], errorCode: 422 },
   { name: 'a move without "from"', document: {}, patch: [{ op: 'move', path: '/a' }], errorCode: 422 },
   {
-    name: 'a path without its slash',
+    name: "a path without a slash fails",
     document: { a: 1 },
     patch: [{ op: 'remove', path: 'a' }],
     errorCode: 422,
   },
   {
-    name: 'an invalid escape',
+    name: "an invalid escape is taken literally",
     document: { '~2': 1 },
     patch: [{ op: 'remove', path: '/~2' }],
     result: {},

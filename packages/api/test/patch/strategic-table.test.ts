@@ -77,12 +77,12 @@ for (const [kind, path, mergeKey] of mergedLists) {
     t.strictSame(
       applyPatch(target, nestAt(path, [itemWithKey(firstKey, { $patch: 'delete' })])),
       nestAt(path, [itemWithKey(secondKey)]),
-      'deleted',
+      "an item is deleted",
     );
     t.strictSame(
       applyPatch(target, nestAt(path, [{ $patch: 'replace' }, itemWithKey(thirdKey)])),
       nestAt(path, [itemWithKey(thirdKey)]),
-      'replaced',
+      "the list is replaced",
     );
   });
 }
@@ -162,7 +162,7 @@ const rows: readonly Row[] = [
     result: { spec: {} },
   },
   {
-    name: 'null in an item',
+    name: "null removes a field of a list item",
     target: withContainers({ name: 'a', image: 'i' }),
     patch: withContainers({ name: 'a', image: null }),
     result: withContainers({ name: 'a' }),
@@ -180,7 +180,7 @@ const rows: readonly Row[] = [
     result: { metadata: { labels: { b: '1' } } },
   },
   {
-    name: 'an empty patch',
+    name: "an empty patch changes nothing",
     target: withContainers({ name: 'a' }),
     patch: {},
     result: withContainers({ name: 'a' }),
@@ -192,7 +192,7 @@ const rows: readonly Row[] = [
     result: withContainers({ name: 'a' }),
   },
   {
-    name: 'the documentation: a second container',
+    name: "kubectl patch example: a new container is added at the front",
     kind: 'deployments',
     target: { spec: { template: { spec: { containers: [{ name: 'one', image: 'nginx' }] } } } },
     patch: { spec: { template: { spec: { containers: [{ name: 'two', image: 'redis' }] } } } },
@@ -210,14 +210,14 @@ const rows: readonly Row[] = [
     },
   },
   {
-    name: 'the documentation: tolerations are replaced',
+    name: "kubectl patch example: tolerations are replaced",
     kind: 'deployments',
     target: { spec: { template: { spec: { tolerations: [{ key: 'dedicated' }] } } } },
     patch: { spec: { template: { spec: { tolerations: [{ key: 'disktype' }] } } } },
     result: { spec: { template: { spec: { tolerations: [{ key: 'disktype' }] } } } },
   },
   {
-    name: 'the documentation: retainKeys changes the strategy',
+    name: "kubectl patch example: retainKeys changes the strategy",
     kind: 'deployments',
     target: { spec: { strategy: { type: 'RollingUpdate', rollingUpdate: { maxSurge: '25%' } } } },
     patch: { spec: { strategy: { $retainKeys: ['type'], type: 'Recreate' } } },
@@ -315,7 +315,7 @@ const rows: readonly Row[] = [
     result: { metadata: {} },
   },
   {
-    name: 'kubectl apply: an order with a change of one item',
+    name: "kubectl apply: one patch reorders a list and changes an item",
     target: withContainers({ name: 'a', image: '1' }, { name: 'b' }),
     patch: {
       spec: {
@@ -337,19 +337,19 @@ const rows: readonly Row[] = [
     result: withContainers({ name: 'a' }, { name: 'b' }, { name: 'sidecar' }),
   },
   {
-    name: 'an order of a list within an item',
+    name: "setElementOrder reorders a list inside a list item",
     target: withContainers({ name: 'a', env: [{ name: 'X' }, { name: 'Y' }] }),
     patch: withContainers({ name: 'a', '$setElementOrder/env': [{ name: 'Y' }, { name: 'X' }] }),
     result: withContainers({ name: 'a', env: [{ name: 'Y' }, { name: 'X' }] }),
   },
   {
-    name: 'an order of a set',
+    name: "setElementOrder reorders a list of strings",
     target: { metadata: { finalizers: ['a', 'b', 'c'] } },
     patch: { metadata: { '$setElementOrder/finalizers': ['c', 'a'], finalizers: ['c'] } },
     result: { metadata: { finalizers: ['b', 'c', 'a'] } },
   },
   {
-    name: 'an order of a list that is not there',
+    name: "setElementOrder for a missing list changes nothing",
     target: { spec: {} },
     patch: { spec: { '$setElementOrder/containers': [{ name: 'a' }] } },
     result: { spec: {} },
@@ -373,26 +373,26 @@ const rows: readonly Row[] = [
     result: withContainers({ name: 'a', resources: { limits: { cpu: '2' } } }),
   },
   {
-    name: 'an item without its key',
+    name: "an item without its merge key is rejected",
     target: withContainers({ name: 'a' }),
     patch: withContainers({ image: 'i' }),
     expectedError: /does not contain declared merge key: name/,
   },
   {
-    name: 'an item without its key, in an item',
+    name: "a nested item without its merge key is rejected",
     target: withContainers({ name: 'a', env: [{ name: 'X' }] }),
     patch: withContainers({ name: 'a', env: [{ value: '1' }] }),
     expectedError: /does not contain declared merge key: name/,
   },
   {
-    name: 'a key that retainKeys does not name',
+    name: "setting a key that retainKeys does not list is rejected",
     kind: 'deployments',
     target: { spec: { strategy: {} } },
     patch: { spec: { strategy: { $retainKeys: ['type'], rollingUpdate: {} } } },
     expectedError: /invalid patch format of retainKeys/,
   },
   {
-    name: 'an unknown directive',
+    name: "an unknown directive is rejected",
     target: { metadata: { labels: {} } },
     patch: { metadata: { labels: { $patch: 'append' } } },
     expectedError: /unknown patch type: append/,

@@ -53,24 +53,24 @@ const buildVersion = (name: string, overrides: Partial<Version> = {}): Version =
 
 t.test('validation of CRD names, versions and conversion', async (t) => {
   const cases: readonly (readonly [string, CustomResourceDefinition, readonly (string | RegExp)[]])[] = [
-    ['is valid', crdWith(), []],
+    ["a minimal CRD is valid", crdWith(), []],
     [
-      'is named by plural and group',
+      "the name must consist of the plural and the group",
       crdWith({}, {}, 'ys.e.com'),
       ['metadata.name: Invalid value: "ys.e.com": must be spec.names.plural+"."+spec.group'],
     ],
     [
-      'has a group with a dot',
+      "the group must contain a dot",
       crdWith({ group: 'e' }, {}, 'xs.e'),
       ['spec.group: Invalid value: "e": should be a domain with at least one dot'],
     ],
     [
-      'has a known scope',
+      "an unknown scope is rejected",
       crdWith({ scope: 'Galaxy' }),
       ['spec.scope: Unsupported value: "Galaxy": supported values: "Cluster", "Namespaced"'],
     ],
     [
-      'has one storage version',
+      "exactly one version must be the storage version",
       crdWith({ versions: [buildVersion('v1'), buildVersion('v2')] }),
       [
         /^spec.versions: .*"Name":"v2".*: must have exactly one version marked as storage version/,
@@ -78,34 +78,34 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
       ],
     ],
     [
-      'has no two versions of one name',
+      "version names must be unique",
       crdWith({ versions: [buildVersion('v1', { storage: true }), buildVersion('v1')] }),
       [/^spec.versions: .*: must contain unique version names/],
     ],
     [
-      'has versions with schemas',
+      "each version needs a schema",
       crdWith({ versions: [{ name: 'v1', served: true, storage: true }] }),
       ['spec.versions[0].schema.openAPIV3Schema: Required value'],
     ],
     [
-      'has a valid kind name',
+      "an invalid kind name is rejected",
       crdWith({ names: { ...validNames, kind: 'x_y' } }),
       [
         /^spec.names.kind: Invalid value: "x_y": may have mixed case, but should otherwise match: a DNS-1035 label/,
       ],
     ],
     [
-      'has different kind and listKind',
+      "kind and listKind must differ",
       crdWith({ names: { ...validNames, listKind: 'X' } }),
       ['spec.names.listKind: Invalid value: "X": kind and listKind may not be the same'],
     ],
     [
-      'has valid short names',
+      "an invalid short name is rejected",
       crdWith({ names: { ...validNames, shortNames: ['A'] } }),
       [/^spec.names.shortNames\[0\]: Invalid value: "A": a DNS-1035 label/],
     ],
     [
-      'names its conversion webhook',
+      "the Webhook strategy requires a webhook",
       crdWith({ conversion: { strategy: 'Webhook' } }),
       [
         'spec.conversion.webhookClientConfig: Required value: required when strategy is set to Webhook',
@@ -113,7 +113,7 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
       ],
     ],
     [
-      'has a conversion webhook that can be called',
+      "a conversion webhook needs a valid URL and valid review versions",
       crdWith({
         conversion: {
           strategy: 'Webhook',
@@ -129,21 +129,21 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
       ],
     ],
     [
-      'has a conversion webhook only with the strategy Webhook',
+      "a conversion webhook requires the Webhook strategy",
       crdWith({ conversion: { strategy: 'None', webhook: { conversionReviewVersions: ['v1'] } } }),
       [
         'spec.conversion.conversionReviewVersions: Forbidden: should not be set when strategy is not set to Webhook',
       ],
     ],
     [
-      'needs approval in a Kubernetes API group',
+      "a k8s.io group requires an approval annotation",
       crdWith({ group: 'x.k8s.io' }, {}, 'xs.x.k8s.io'),
       [
         /^metadata.annotations\[api-approved.kubernetes.io\]: Required value: protected groups must have approval annotation/,
       ],
     ],
     [
-      'has scale paths below spec and status',
+      "scale paths must be under .spec and .status",
       crdWith(
         {},
         { subresources: { scale: { specReplicasPath: '.status.r', statusReplicasPath: 'status.r' } } },
@@ -154,14 +154,14 @@ t.test('validation of CRD names, versions and conversion', async (t) => {
       ],
     ],
     [
-      'selects by fields that exist',
+      "a selectable field must exist in the schema",
       crdWith({}, { selectableFields: [{ jsonPath: '.spec.a' }] }),
       [
         'spec.selectableFields[0].jsonPath: Invalid value: ".spec.a": is an invalid path: does not refer to a valid field',
       ],
     ],
     [
-      'has a deprecationWarning only for deprecated versions',
+      "only a deprecated version may have a deprecationWarning",
       crdWith({}, { deprecationWarning: 'x' }),
       ['spec.versions[0].deprecationWarning: Invalid value: "x": can only be set for deprecated versions'],
     ],

@@ -159,7 +159,7 @@ const updateCases: readonly (readonly [kind: string, before: object, after: obje
     ],
   ];
 
-t.test('immutable fields', async (t) => {
+t.test("an update is rejected if it changes an immutable field", async (t) => {
   for (const [kindName, oldObject, newObject, expectedErrors] of updateCases) {
     const actualErrors = validationErrors(
       kindOf(kindName),

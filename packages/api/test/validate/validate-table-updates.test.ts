@@ -45,9 +45,9 @@ const eventWith = (overrides: object) => ({
 type Row = readonly [name: string, kind: string, before: object, after: object, ...wrong: string[]];
 
 const rows: readonly Row[] = [
-  ['a gated pod may get a node selector', 'pods', gatedPod(), podWith({ nodeSelector: { a: '1' } })],
+  ["a node selector can be added to a gated pod", 'pods', gatedPod(), podWith({ nodeSelector: { a: '1' } })],
   [
-    'an ungated pod gets no node selector',
+    "a node selector cannot be added to a pod without scheduling gates",
     'pods',
     podWith(),
     podWith({ nodeSelector: { a: '1' } }),
@@ -82,7 +82,7 @@ const rows: readonly Row[] = [
     `${termsPath}: Invalid`,
   ],
   ['a gated pod may not get a pod affinity', 'pods', gatedPod(), gatedPod(podAffinitySpec), immutableError],
-  ['a stored invalid finalizer may stay', 'cm', configMapWith(['mine']), configMapWith(['mine'], { a: '' })],
+  ["an update may keep an invalid finalizer that is already stored", 'cm', configMapWith(['mine']), configMapWith(['mine'], { a: '' })],
   [
     'another invalid finalizer may not be added',
     'cm',
@@ -91,7 +91,7 @@ const rows: readonly Row[] = [
     'metadata.finalizers[1]: Invalid',
   ],
   [
-    'a pod with a stored validation error may get a new image',
+    "the image of an already invalid pod can be changed",
     'pods',
     podWith({}, badHeaderProbe),
     podWith({}, { ...badHeaderProbe, image: 'i:2' }),
@@ -104,34 +104,34 @@ const rows: readonly Row[] = [
     "spec.ports[0].nodePort: Forbidden: may not be used when `type` is 'ClusterIP'",
   ],
   [
-    'consistent counts',
+    "consistent replica counts are accepted",
     'deploy',
     workloadWithStatus({}),
     workloadWithStatus({ replicas: 2, readyReplicas: 2, availableReplicas: 1 }),
   ],
   [
-    'more ready pods than pods',
+    "readyReplicas cannot exceed replicas",
     'deploy',
     workloadWithStatus({}),
     workloadWithStatus({ replicas: 1, readyReplicas: 2 }),
     'status.readyReplicas: Invalid value: 2: cannot be greater than status.replicas',
   ],
   [
-    'more available pods than ready ones',
+    "availableReplicas cannot exceed readyReplicas",
     'rs',
     workloadWithStatus({}),
     workloadWithStatus({ replicas: 1, availableReplicas: 1 }),
     'status.availableReplicas: Invalid value: 1: cannot be greater than readyReplicas',
   ],
   [
-    'more current pods than pods',
+    "currentReplicas cannot exceed replicas",
     'sts',
     workloadWithStatus({}),
     workloadWithStatus({ currentReplicas: 1 }),
     'status.currentReplicas: Invalid value: 1: cannot be greater than status.replicas',
   ],
   [
-    'an event may get a series',
+    "a series can be added to an Event",
     'events.events.k8s.io',
     eventWith({}),
     eventWith({ series: { count: 2, lastObservedTime: '2026-01-01T00:00:01.000000Z' } }),
@@ -144,7 +144,7 @@ const rows: readonly Row[] = [
     'series.count: Invalid value',
   ],
   [
-    'an event may not get a note',
+    "the note field of an Event is immutable",
     'events.events.k8s.io',
     eventWith({}),
     eventWith({ note: 'n' }),

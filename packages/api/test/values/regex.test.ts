@@ -55,7 +55,7 @@ t.test('a trailing backslash does not slow down rejecting an unterminated charac
 t.test('the cache of compiled patterns is limited by size', async (t) => {
   const largePattern = (id: number) => `^${id}.{1,1000}${'[a-z]{1,1000}'.repeat(19)}$`;
   const firstCompiled = compilePattern(largePattern(0));
-  t.equal(compilePattern(largePattern(0)), firstCompiled, 'kept');
+  t.equal(compilePattern(largePattern(0)), firstCompiled, "the second call returns the cached pattern");
   for (let id = 1; id <= 12; id += 1) compilePattern(largePattern(id));
   t.not(compilePattern(largePattern(0)), firstCompiled, 'evicted: twelve more patterns exceed the size limit');
 });

@@ -39,7 +39,7 @@ t.test('admission', async (t) => {
       );
     });
     await eventually(
-      'levels',
+      "the exempt priority level exists",
       async () => (await call('GET', `${flowControlPath}/prioritylevelconfigurations/exempt`)).code === 200,
     );
   });

@@ -72,7 +72,7 @@ const policyCases: readonly PolicyCase[] = [
     result: 'aba',
   },
   {
-    name: 'variables, parameters, the namespace and the rights of the user',
+    name: "expressions can use variables, parameters, the namespace and the authorizer",
     policies: {
       values: {
         expressions: 'Object{data: {"all": variables.both + string(authorizer.requestResource.check("create").allowed())}}',
@@ -87,7 +87,7 @@ const policyCases: readonly PolicyCase[] = [
     result: 'pdefaultCREATEtrue',
   },
   {
-    name: 'parameters are missing',
+    name: "missing parameters reject the request",
     policies: { unbound: { expressions: appendToSeen('a'), paramKind: { apiVersion: 'v1', kind: 'ConfigMap' } } },
     binding: { paramRef: { name: 'nobody', parameterNotFoundAction: 'Deny' } },
     result: `${denialPrefix('unbound')} failed to configure binding: no params found for policy binding with \`Deny\` parameterNotFoundAction`,
@@ -116,7 +116,7 @@ const policyCases: readonly PolicyCase[] = [
     result: { seen: 'ab' },
   },
   {
-    name: 'a policy for another version of the resource',
+    name: "a policy for autoscaling/v1 also mutates a v2 object",
     policies: {
       version: {
         expressions: 'Object{spec: Object.spec{targetCPUUtilizationPercentage: object.spec.targetCPUUtilizationPercentage + 20}}',
@@ -145,7 +145,7 @@ const policyCases: readonly PolicyCase[] = [
     result: 'row-9',
   },
   {
-    name: 'webhooks see the changes of policies, and policies with IfNeeded those of webhooks',
+    name: "webhooks run after policies, and an IfNeeded policy runs again after a webhook",
     policies: {
       'hooked-a': {
         expressions: 'Object{data: {"copy": object.data.?hook.orValue("none")}}',

@@ -110,7 +110,7 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
     'error',
     `${conversionError}: .spec.template.spec.containers: duplicate entries for key [name="c"]`,
   ],
-  ['no object', '"text"', 'error', 'must evaluate to Object but got string'],
+  ["a result that is not an object", '"text"', 'error', 'must evaluate to Object but got string'],
   ['a part of an object', 'Object.spec{}', 'error', 'must evaluate to Object but got Object.spec'],
   [
     'an error of the expression',
@@ -147,7 +147,7 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
     { a: 'b' },
   ],
   [
-    'a failed test: nothing changes',
+    "a failed JSON Patch test operation leaves the object unchanged",
     '[JSONPatch{op: "replace", path: "/spec/replicas", value: 3}, JSONPatch{op: "test", path: "/spec/replicas", value: 2}]',
     'spec.replicas',
     2,
@@ -183,7 +183,7 @@ const cases: readonly (readonly [string, string, string, unknown])[] = [
     'error',
     'Internal error occurred: strict decoding error: unknown field "spec.template.spec.containers[2].namex"',
   ],
-  ['no list', 'true ? JSONPatch{} : JSONPatch{}', 'error', 'must evaluate to Object but got JSONPatch'],
+  ["a JSONPatch that is not in a list", 'true ? JSONPatch{} : JSONPatch{}', 'error', 'must evaluate to Object but got JSONPatch'],
   [
     'a result that is larger than any object',
     `Object{data: ${elevenItemList}.map(a, ${elevenItemList}.map(b, ${elevenItemList}.map(c, "${'x'.repeat(5_000)}")))}`,

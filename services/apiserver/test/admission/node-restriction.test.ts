@@ -170,7 +170,7 @@ t.test('a kubelet may write its own objects only', async (t) => {
       return call('POST', `${accountsPath}/runner/token`, { ...asNode1, body });
     };
     await eventually(
-      'the pods are known',
+      "the apiserver has seen the bound pods",
       async () => (await requestToken({ name: 'here', uid: localUid })).code === 201,
     );
     const cases: readonly (readonly [object | undefined, string])[] = [

@@ -263,7 +263,7 @@ t.test('policies and bindings', async (t) => {
     await create(bindingsPath, { metadata: { name: 'warns' }, spec });
     const expectedWarning =
       "Validation failed for ValidatingAdmissionPolicy 'good' with binding 'warns': no bad things";
-    await eventually('it warns', async () => {
+    await eventually("the binding causes a warning", async () => {
       const response = await call('POST', configMapsPath, { body: makeConfigMap('warned', { bad: 'x' }), query: dryRun });
       t.equal(response.code, 201);
       return (response.headers.warning ?? '').includes(expectedWarning);
@@ -320,7 +320,7 @@ t.test('policies and bindings', async (t) => {
       ),
     );
     await create(configMapsPath, makeConfigMap('limits', { max: '1' }));
-    await eventually('too many', async () =>
+    await eventually("a Secret with too many keys is denied", async () =>
       (await dryRunCreateSecret()).endsWith('denied request: at most 1 in default'),
     );
     t.match(await dryRunCreateSecret(), /^422 /);

@@ -167,7 +167,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   const createConfigMap = (name: string) => call('POST', configMapsPath, { body: { metadata: { name } } });
   const cases: readonly [string, () => Error | string, RegExp][] = [
     [
-      'nobody listens',
+      "the connection is refused",
       () => new Error('dial tcp: connection refused'),
       /failed to call webhook: Post "https:\/\/hooks.example.com\/strict\?timeout=10s": dial tcp: connection refused$/,
     ],
@@ -194,7 +194,7 @@ t.test('failurePolicy applies if a webhook does not respond', async (t) => {
   const body = { metadata, webhooks: [makeWebhook('strict', { failurePolicy: 'Ignore' })] };
   const updateResponse = await call('PUT', `${validatingConfigsPath}/test`, { body });
   t.equal(updateResponse.code, 200, codeAndMessage(updateResponse));
-  await eventually('passed over', async () => (await createConfigMap('m')).code === 201);
+  await eventually("the failing webhook is ignored", async () => (await createConfigMap('m')).code === 201);
 });
 
 t.test('a webhook without side effects is called for a dry run, with dryRun set', async (t) => {
@@ -315,5 +315,5 @@ t.test('an unreachable webhook blocks neither the start of a server nor the dele
   t.teardown(() => secondServer.stop());
   t.equal((await secondServer.call('GET', runtimeClassPath)).code, 200);
   await call('DELETE', `${crdsPath}/tabs.${group}`);
-  await eventually('gone', async () => (await call('GET', `${crdsPath}/tabs.${group}`)).code === 404);
+  await eventually("the CRD is deleted", async () => (await call('GET', `${crdsPath}/tabs.${group}`)).code === 404);
 });

@@ -100,7 +100,7 @@ t.test('authorization', async (t) => {
     const asWorker = { user: makeUser('worker') };
     const getConfigMap = (name: string, namespace = 'default') =>
       call('GET', `/api/v1/namespaces/${namespace}/configmaps/${name}`, asWorker);
-    await eventually('the role is known', async () => (await getConfigMap('one')).code === 404);
+    await eventually("the Role has taken effect", async () => (await getConfigMap('one')).code === 404);
     t.equal((await getConfigMap('two')).code, 403);
     t.equal((await getConfigMap('one', 'kube-system')).code, 403);
     const listConfigMaps = (selector: string) =>
@@ -125,7 +125,7 @@ t.test('authorization', async (t) => {
     await call('POST', bindingsPath, { body: { metadata: { name: 'boss' }, roleRef, subjects } });
     const asBoss = { user: makeUser('boss') };
     const rolesPath = `${rbacPath}/namespaces/default/roles`;
-    await eventually('the binding is known', async () => (await call('GET', rolesPath, asBoss)).code === 200);
+    await eventually("the binding has taken effect", async () => (await call('GET', rolesPath, asBoss)).code === 200);
     const makeReadRole = (name: string, resource: string) => ({
       metadata: { name },
       rules: [{ apiGroups: [''], resources: [resource], verbs: ['get', 'list'] }],

@@ -283,12 +283,12 @@ t.test('permissions in a new cluster', async (t) => {
   };
   const nodeProbe = { identity: 'node1', verb: 'get', target: '-/secrets@team#volume-secret' };
   await eventually(
-    'the objects are known',
+    "the node authorizer has seen the pod and its volumes",
     async () => (await reviewAccess(nodeProbe)).at('status.allowed') === true,
   );
   const bindingProbe = { identity: 'admin', verb: 'create', target: '-/secrets@team' };
   await eventually(
-    'the bindings are known',
+    "the RoleBindings have taken effect",
     async () => (await reviewAccess(bindingProbe)).at('status.allowed') === true,
   );
 

@@ -135,5 +135,5 @@ t.test('a starting apiserver repairs the roles of its cluster', async (t) => {
     { name: 'ann' },
     { name: 'system:authenticated' },
   ]);
-  await eventually('seen', async () => (await getRbacObject('clusterrolebindings')).code === 200);
+  await eventually("the bindings can be listed", async () => (await getRbacObject('clusterrolebindings')).code === 200);
 });

@@ -182,7 +182,7 @@ t.test('tokens of service accounts', async (t) => {
       ['with four parts', `${validToken}.x`],
       ['no JSON', `a.b.c`],
       ['very long', `${validToken}${'A'.repeat(12_000)}`],
-      ['words', 'let-me-in'],
+      ["not a JWT", 'let-me-in'],
     ];
     for (const [title, token] of invalidTokens) {
       const response = await whoami(server, token);
@@ -244,7 +244,7 @@ t.test('tokens of service accounts', async (t) => {
       headers: { 'content-type': 'application/merge-patch+json' },
       body: { data: { token: Buffer.from('another').toString('base64') } },
     });
-    await eventually('changed', async () => (await whoami(server, token)).code === 401);
+    await eventually("the old token is rejected", async () => (await whoami(server, token)).code === 401);
   });
 
   t.test('a bootstrap token is a Secret in kube-system', async (t) => {

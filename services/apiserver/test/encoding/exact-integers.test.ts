@@ -37,7 +37,7 @@ t.test('custom resources keep 64-bit integers', async (t) => {
   const crdJson = JSON.stringify(crd).replaceAll('"LARGE"', largeInt);
   const crdResponse = await send('POST', crdsPath, 'application/json', crdJson);
   t.equal(crdResponse.code, 201, crdResponse.text);
-  await eventually('served', async () => (await server.call('GET', thingsPath)).code === 200);
+  await eventually("the custom resource is served", async () => (await server.call('GET', thingsPath)).code === 200);
 
   const text = `{"apiVersion":"e.com/v1","kind":"Thing","metadata":{"name":"a"},"spec":{"id":${largeInt},"set":[${largeInt},${largeIntPlusOne}]}}`;
   const createResponse = await send('POST', thingsPath, 'application/json', text);

@@ -134,7 +134,7 @@ t.test('written YAML is parsed to the same value, by the rules of YAML 1.1 and 1
       if (JSON.stringify(sortKeys(parse(yamlText(jsonValue), { version }))) !== JSON.stringify(sortKeys(jsonValue)))
         throw new Error(yamlText(jsonValue));
   });
-  await checkProperty(t, 'a value', property, 400);
+  await checkProperty(t, "YAML round trip", property, 400);
 });
 
 function sortKeys(value: unknown): unknown {

@@ -37,7 +37,7 @@ const invalidOptionsError = (text: string): [number, RegExp] => [
 /** https://kubernetes.io/docs/reference/using-api/api-concepts/#semantics-for-get-and-list */
 const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = [
   ['unset', () => ({}), allNames],
-  ['unset, empty', () => ({ resourceVersion: '' }), allNames],
+  ["an empty resourceVersion", () => ({ resourceVersion: '' }), allNames],
   ['0', () => ({ resourceVersion: '0' }), allNames],
   ['n', ({ old }) => ({ resourceVersion: old }), allNames],
   ['now', ({ now }) => ({ resourceVersion: now }), allNames],
@@ -97,7 +97,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ['a negative number', () => ({ resourceVersion: '-1' }), [400, /invalid syntax/]],
   ['a number too large', () => ({ resourceVersion: '99999999999999999999' }), [400, /value out of range/]],
   [
-    'a limit that is no number',
+    "a non-numeric limit",
     () => ({ limit: 'many' }),
     [400, /^strconv.ParseInt: parsing "many": invalid syntax$/],
   ],
@@ -153,7 +153,7 @@ const listCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] = 
   ],
   ['labels, continue', (revisions) => ({ labelSelector: 'odd', continue: revisions.continue }), ['c3']],
   ['name', () => ({ fieldSelector: 'metadata.name=c2' }), ['c2']],
-  ['not a name', () => ({ fieldSelector: 'metadata.name!=c2' }), ['c1', 'c3']],
+  ["a negated name selector", () => ({ fieldSelector: 'metadata.name!=c2' }), ['c1', 'c3']],
   ['namespace', () => ({ fieldSelector: 'metadata.namespace==reading,metadata.name=c1' }), ['c1']],
   ['another namespace', () => ({ fieldSelector: 'metadata.namespace=default' }), []],
 ];
@@ -212,7 +212,7 @@ const watchCases: readonly (readonly [string, QueryBuilder, ExpectedResult])[] =
     ['ERROR 504 Timeout'],
   ],
   [
-    'initial events, no match',
+    "initial events without resourceVersionMatch",
     () => ({ sendInitialEvents: 'true' }),
     invalidOptionsError(
       'resourceVersionMatch: Forbidden: sendInitialEvents requires setting resourceVersionMatch to NotOlderThan',

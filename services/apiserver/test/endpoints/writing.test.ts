@@ -255,7 +255,7 @@ t.test('writing', async (t) => {
     };
     await call('PATCH', `${budgetsPath}/b/status`, { body: { status: budgetStatus }, headers: mergePatchHeaders });
     const responses = [];
-    await eventually('granted', async () => {
+    await eventually("the eviction is allowed", async () => {
       const response = await evict('one');
       responses.push(response);
       return response.code === 201;

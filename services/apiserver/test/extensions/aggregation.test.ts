@@ -87,7 +87,7 @@ t.test('an extension apiserver', async (t) => {
     await eventually('no endpoints', async () => (await availabilityOf(server)) === 'False MissingEndpoints');
     await call('PUT', `${slicesPath}/wardle`, { body: makeEndpointSlice(extension.port) });
     await eventually(
-      'bad answer',
+      "the discovery check fails",
       async () => (await availabilityOf(server)) === 'False FailedDiscoveryCheck',
     );
     extension.discoveryCode = 200;
@@ -303,7 +303,7 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
   );
   t.equal((await call('GET', `${apiServicesPath}/v1.`)).at('spec.groupPriorityMinimum'), 18_000);
   t.equal((await call('DELETE', `${apiServicesPath}/v1.apps`)).code, 200);
-  await eventually('again', async () => (await availabilityOf(server, 'v1.apps')) === 'True Local');
+  await eventually("the deleted APIService is recreated", async () => (await availabilityOf(server, 'v1.apps')) === 'True Local');
 
   const plural = 'lamps';
   const schema = { openAPIV3Schema: { type: 'object' } };
@@ -317,7 +317,7 @@ t.test('built-in and custom API groups have local APIServices', async (t) => {
     },
   });
   await eventually(
-    'of a definition',
+    "the CRD has an APIService",
     async () => (await availabilityOf(server, 'v1.example.com')) === 'True Local',
   );
   await call('DELETE', `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.example.com`);

@@ -405,7 +405,7 @@ t.test('a CRD with an invalid caBundle is not served until it is corrected', asy
   const spec = { group: otherGroup, scope: 'Namespaced', names, versions: makeVersions('v1'), conversion };
   const path = `${crdsPath}/crontabs.${otherGroup}`;
   t.equal((await call('POST', crdsPath, { body: { metadata: { name: `crontabs.${otherGroup}` }, spec } })).code, 201);
-  await eventually('decided', async () => (await call('GET', path)).text.includes('"Established"'));
+  await eventually("the CRD has an Established condition", async () => (await call('GET', path)).text.includes('"Established"'));
   t.match((await call('GET', path)).at('status.conditions'), [
     { type: 'NamesAccepted', status: 'True' },
     {

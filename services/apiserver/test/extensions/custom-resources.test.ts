@@ -284,7 +284,7 @@ t.test('after a schema change, stored objects are pruned and defaulted by the ne
   ];
   t.equal((await server.call('PATCH', path, { body: { spec: { versions } }, headers: mergePatchHeaders })).code, 200);
   await eventually(
-    'served anew',
+    "the new version is served",
     async () => (await otherServer.call('GET', '/apis/stable.example.com/v2')).code === 200,
   );
   t.match((await otherServer.call('GET', `${cronTabsPath}/x`)).json, {
@@ -309,7 +309,7 @@ t.test('names that are in use are refused', async (t) => {
   const conflictingCrd = makeCrd({ plural: 'others', kind: 'CronTab', shortNames: ['ct'] });
   t.equal((await server.call('POST', crdsPath, { body: conflictingCrd })).code, 201);
   const path = `${crdsPath}/others.stable.example.com`;
-  await eventually('decided', async () => (await server.call('GET', path)).text.includes('NamesAccepted'));
+  await eventually("the CRD has a NamesAccepted condition", async () => (await server.call('GET', path)).text.includes('NamesAccepted'));
   t.match((await server.call('GET', path)).at('status.conditions'), [
     {
       type: 'NamesAccepted',
@@ -359,7 +359,7 @@ t.test('objects are deleted before their CRD', async (t) => {
     metadata: { finalizers: ['customresourcecleanup.apiextensions.k8s.io'] },
     status: { conditions: [{}, {}, { type: 'Terminating', status: 'True' }] },
   });
-  await eventually('emptied', async () => (await server.call('GET', `${cronTabsPath}/x`)).code === 404);
+  await eventually("the object without a finalizer is deleted", async () => (await server.call('GET', `${cronTabsPath}/x`)).code === 404);
   t.equal(
     (await server.call('GET', path)).code,
     200,

@@ -141,7 +141,7 @@ t.test('random bodies of each content type cause no unexpected server error', as
 const expensiveBodies: readonly (readonly [name: string, type: string, body: string])[] = [
   ['deep JSON lists', 'application/json', `{"a":${'['.repeat(100_000)}${']'.repeat(100_000)}}`],
   ['deep JSON objects', 'application/json', `${'{"a":'.repeat(100_000)}1${'}'.repeat(100_000)}`],
-  ['deep JSON without an end', 'application/json', '['.repeat(1_000_000)],
+  ["unterminated deep JSON", 'application/json', '['.repeat(1_000_000)],
   ['deep YAML flow lists', 'application/yaml', `a: ${'['.repeat(50_000)}`],
   [
     'deep YAML',
@@ -165,7 +165,7 @@ const expensiveBodies: readonly (readonly [name: string, type: string, body: str
     `{"metadata":{"labels":{${Array.from({ length: 50_000 }, (_, at) => `"k${at}":"v"`).join(',')}}}}`,
   ],
   [
-    'one key very often',
+    "a key repeated 100,000 times",
     'application/json',
     `{"metadata":{"labels":{${'"k":"v",'.repeat(100_000)}"k":"v"}}}`,
   ],

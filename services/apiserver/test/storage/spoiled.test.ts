@@ -42,7 +42,7 @@ t.test('a list skips corrupt stored values with a warning, and returns the valid
     keyOf('two'),
     '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"two","namespace":"default"}}',
   );
-  await eventually('mended', async () => (await listNames()).join() === 'one,two');
+  await eventually("the repaired object is listed", async () => (await listNames()).join() === 'one,two');
   t.notMatch(await fetchListWarning(), 'default/two');
 });
 

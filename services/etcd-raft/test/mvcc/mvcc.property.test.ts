@@ -89,7 +89,7 @@ async function checkAgainstModel(kind: BackendKind, steps: readonly Step[]): Pro
     assertSameHistory(fixture, model);
     fixture.store.commit(steps.length + 1);
     const hash = fixture.store.hashSync();
-    assertSame(await fixture.store.hash(), hash, 'hash in pieces');
+    assertSame(await fixture.store.hash(), hash, "asynchronous hash");
     await fixture.store.waitForCompaction();
     assertSame(fixture.store.hashSync(), hash, 'hash after the physical compaction');
     assertSameHistory(fixture, model);

@@ -128,7 +128,7 @@ t.test('the handler supports kubectl logs options, and explains why a log is una
   t.match((await readLogs({ sinceSeconds: '1', sinceTime: tailOptions.sinceTime })).error, /at most one of/);
 
   await eventually(
-    'it crashed',
+    "the container is in CrashLoopBackOff",
     () => mainContainerStatus(api.pod('crashes'))?.state?.waiting?.reason === 'CrashLoopBackOff',
   );
   const previousLog = await queryLogs(dependenciesOf(kubelet), 'crashes', { previous: 'true' });

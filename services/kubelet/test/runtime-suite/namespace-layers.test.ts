@@ -71,7 +71,7 @@ function testWithNamespaces(name: string, run: (t: Test) => Promise<void>): void
   });
 }
 
-testWithNamespaces('an image writes nothing outside of itself, whatever its links say', async (t) => {
+testWithNamespaces("links in an image cannot redirect writes outside its rootfs", async (t) => {
   mkdirSync(outsideDirectory);
   writeFileSync(join(outsideDirectory, 'file'), 'the machine’s');
   const { root, readText } = await unpack([
@@ -183,7 +183,7 @@ testWithNamespaces('an upper layer replaces entries of another type, and applies
   t.strictSame(readdirSync(join(root, 'opaque')), ['new'], 'a whiteout affects only lower layers');
 });
 
-testWithNamespaces('modes do not depend on the umask, and a linked tree equals its original', async (t) => {
+testWithNamespaces("modes do not depend on the umask, and linkTree makes an identical hard-linked copy", async (t) => {
   const originalUmask = process.umask(0o077);
   t.teardown(() => void process.umask(originalUmask));
   const { root } = await unpack([

@@ -115,7 +115,7 @@ t.test('the namespace runtime: images, networking, mount safety, restarts and cl
       ...neverRestart,
       containers: [{ name: 'main', image: 'lab/tool:9' }],
     });
-    await unknownTagPod.until('not there', () => unknownTagPod.status()?.state?.waiting?.message?.includes('not found'));
+    await unknownTagPod.until("reported a missing image", () => unknownTagPod.status()?.state?.waiting?.message?.includes('not found'));
     await node.deletePods();
   });
 

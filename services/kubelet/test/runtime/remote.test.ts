@@ -97,7 +97,7 @@ t.test('volumes are not deleted with the folders in which their subPaths are mou
     await endRemoteNode(world, ${quotedDataDirectory}).catch(() => undefined);
     await world.disk.remove(${quotedDataDirectory});`;
   t.equal(await runInMountNamespace(`${createTwiceScript}${removeNodeScript}`), '');
-  await assertRetained('the node ends without its runtime, and its data directory is deleted');
+  await assertRetained("the node is torn down while its runtime is unreachable, and its data directory is deleted");
 });
 
 t.test('a sandbox is privileged if one of its containers is', async (t) => {

@@ -315,7 +315,7 @@ export const isolationBehaviours: readonly Behaviour[] = [
         containers: [scriptContainer('true')],
       });
       const waitingState = await pod.until(
-        'waits',
+        "waiting",
         () => pod.status()?.state?.waiting?.message !== undefined && pod.status()?.state?.waiting,
       );
       assert.equal(waitingState.reason, 'CreateContainerConfigError');

@@ -50,7 +50,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
         assert.equal(exitCode, exitCodes[index]);
         assert.equal(reason, exitCode === 0 ? 'Completed' : 'Error');
         assert.ok(startedAt !== undefined && finishedAt !== undefined && startedAt <= finishedAt);
-        await pod.until('over', () => pod.pod?.status?.phase === (exitCode === 0 ? 'Succeeded' : 'Failed'));
+        await pod.until("reached its final phase", () => pod.pod?.status?.phase === (exitCode === 0 ? 'Succeeded' : 'Failed'));
       }
     },
   },
@@ -86,7 +86,7 @@ export const lifecycleBehaviours: readonly Behaviour[] = [
       const pod = createTestPod(node, 'always', { containers: [scriptContainer('echo run; exit 4')] });
       await pod.until('waits', () => pod.status()?.state?.waiting?.reason === 'CrashLoopBackOff');
       await pod.until('told', () => pod.events().some((event) => event.startsWith('BackOff')));
-      await pod.until('again', () => (pod.status()?.restartCount ?? 0) >= 1);
+      await pod.until("restarted", () => (pod.status()?.restartCount ?? 0) >= 1);
       assert.equal(pod.status()?.lastState?.terminated?.exitCode, 4);
       assert.equal(await pod.log('main', (pod.status()?.restartCount ?? 1) - 1), 'run\n');
       await pod.delete();

@@ -10,7 +10,7 @@ const usage = `usage: npm run e2e -- containers           the cluster in docker 
        npm run e2e -- failover [NAME...]   examples/failover, KUBELAB_REPEAT times; the databases need root and umoci
        npm run e2e -- swarm                the Swarm stack on three engines of its own; needs root and a Docker engine
        npm run e2e -- systems [NAME...]    on other Linux systems (e2e/systems/table.ts); needs root and debootstrap
-       npm run e2e -- incidents [ROW...]   incident reports compared with clients (e2e/incidents/rows.ts); needs a Docker engine
+       npm run e2e -- incidents [ROW...]   incident reports compared with clients (e2e/incidents/fault-matrix.ts); needs a Docker engine
        npm run e2e -- vm [NAME...]         in a VM with cgroup v2, systemd and AppArmor; needs root, debootstrap and Docker
 
 The cluster as processes is part of npm test.`;

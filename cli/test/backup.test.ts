@@ -13,7 +13,7 @@ import t, { type Test } from 'tap';
 import { adaptToTarget, requireKubelabKeys } from '../src/features/backup/adapt.js';
 import { readArchive, writeArchive } from '../src/features/backup/archive.js';
 import { type OpenFile, openFile, writeAtomically } from '../src/features/backup/files.adapter.js';
-import { nextRevision, type RestoreDriver, runRestore } from '../src/features/backup/steps.js';
+import { nextRevision, type RestoreDriver, runRestore } from '../src/features/backup/run-restore.js';
 import type { BackupKeys } from '../src/features/backup/stored-objects.js';
 import { etcdPeerAddresses, restoreTargetOf } from '../src/features/backup/target.js';
 import { recordVersionOnHost, restoredMinorVersions } from '../src/features/backup/version.js';

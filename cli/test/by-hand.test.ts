@@ -16,7 +16,7 @@ import {
   possibleInstances,
   requireInstance,
   withInstance,
-} from '../src/features/by-hand/plan.js';
+} from '../src/features/by-hand/layout.js';
 import { factsOf, findProblems, findStartProblem, findStaticPodProblem } from '../src/features/by-hand/problems.js';
 import { findComponentProcesses } from '../src/features/by-hand/processes.adapter.js';
 import { findTutorialProgress, steps } from '../src/features/by-hand/steps.js';

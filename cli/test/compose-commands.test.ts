@@ -28,7 +28,7 @@ import t from 'tap';
 import { parse } from 'yaml';
 import { adaptQuotedCommands, withWrapper } from '../src/cluster/data-directory.js';
 import { selectCluster } from '../src/cluster/running-cluster.js';
-import { shellPathOnHost } from '../src/features/access/machine-paths.js';
+import { shellPathOnHost } from '../src/features/access/host-paths.js';
 
 t.setTimeout(120_000);
 

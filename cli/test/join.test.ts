@@ -7,7 +7,7 @@ import { type ClusterOptions, components } from '@kubelab/supervisor/cluster';
 import { blockRangesScript, countIcmpErrors, sysctlCommandsOf, createTwoMachines } from '@kubelab/supervisor/two-machines';
 import t from 'tap';
 import { chooseAdvertiseAddress, requireAdvertisable } from '../src/features/join/advertise.js';
-import { containerJoinNetwork, networkCommands, processJoinNetwork } from '../src/features/join/site.js';
+import { containerJoinNetwork, networkCommands, processJoinNetwork } from '../src/features/join/join-network.js';
 
 const cluster: ClusterOptions = {
   port: 6443,

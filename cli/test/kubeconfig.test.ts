@@ -18,7 +18,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import t from 'tap';
 import { changeKubeconfig } from '../src/features/kubeconfig/locked-file.adapter.js';
 import { addContext, currentContext, removeContext } from '../src/features/kubeconfig/merge.js';
-import { mergeKubeconfig, unmergeKubeconfig } from '../src/features/kubeconfig/merged.js';
+import { mergeKubeconfig, unmergeKubeconfig } from '../src/features/kubeconfig/user-kubeconfig.js';
 
 const entry = { name: 'kubelab', cluster: { server: 'https://127.0.0.1:6443' }, user: { token: 'x' } };
 const userKubeconfig = `# work

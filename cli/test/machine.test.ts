@@ -9,7 +9,7 @@ import t from 'tap';
 import type { ContainerFacts } from '../src/features/machine/facts.js';
 import { findingsOf } from '../src/features/machine/findings.js';
 import { computeFingerprint } from '../src/features/machine/fingerprint.adapter.js';
-import { findWorkingRuntime, type MachineChecks } from '../src/features/machine/search.js';
+import { findWorkingRuntime, type MachineChecks } from '../src/features/machine/runtime-search.js';
 import { readOutcomes, writeOutcomes } from '../src/features/machine/self-test-cache.js';
 
 interface MachineProblems {

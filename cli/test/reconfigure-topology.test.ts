@@ -9,7 +9,7 @@ import type { RequestContext } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { parseClusterConfig } from '../src/features/reconfigure/config-file.js';
-import { parseAddArguments } from '../src/features/reconfigure/requests.js';
+import { parseAddArguments } from '../src/features/reconfigure/add-arguments.js';
 import { withConfig } from '../src/features/reconfigure/with-config.js';
 
 const baseCluster: ClusterOptions = { port: 6443, nodes: 2, hollowNodes: 0, dataDirectory: '/d' };

@@ -3,11 +3,11 @@ import t from 'tap';
 import { formatObjectHistory } from '../src/actions/trace/history-lines.js';
 import { explainLatestRevision } from '../src/actions/trace/trace-object.js';
 import { formatSpanTree } from '../src/actions/trace/trace-spans.js';
-import { formatCausalPath } from '../src/actions/trace/way-lines.js';
+import { formatCausalPath } from '../src/actions/trace/causal-path-lines.js';
 import { describeRevisions } from '../src/features/trace/object-history.js';
 import type { StoredState } from '../src/features/trace/object-states.js';
-import { SeenMessageKinds } from '../src/features/trace/passing-messages.js';
-import { causalPathTo, findLastEffect } from '../src/features/trace/trace-way.js';
+import { SeenMessageKinds } from '../src/features/trace/seen-message-kinds.js';
+import { causalPathTo, findLastEffect } from '../src/features/trace/causal-path.js';
 
 const terminal = { print: () => {}, write: () => {}, progress: () => {}, colour: false };
 const traceId = '0af7651916cd43dd8448eb211c80319c';

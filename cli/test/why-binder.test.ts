@@ -3,7 +3,7 @@
 import type { Event, ManagedFieldsEntry, Pod } from '@kubelab/api';
 import type { Change } from '@kubelab/history/changes';
 import t from 'tap';
-import { describeBinding } from '../src/features/why/why-binder.js';
+import { describeBinding } from '../src/features/why/pod-binding.js';
 
 const makePod = (...managedFields: ManagedFieldsEntry[]): Pod => ({
   apiVersion: 'v1',

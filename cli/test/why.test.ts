@@ -2,7 +2,7 @@
 
 import type { DecisionRecord } from '@kubelab/scheduler';
 import t from 'tap';
-import { formatDecision } from '../src/actions/why/why.js';
+import { formatDecision } from '../src/actions/why/why-scheduled.js';
 import { etcdProblem } from '../src/features/why/api-outage.js';
 import { noDecisionMessage, extractPod } from '../src/features/why/decisions.js';
 

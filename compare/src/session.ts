@@ -10,7 +10,7 @@ import type { Mirror } from './plane/mirror.js';
 import { type Transcript, timeoutMarker } from './transcript/differences.js';
 import { Mask } from './transcript/mask.js';
 import { buildSnapshot } from './transcript/snapshot.js';
-import { WriteTracker } from './writes.js';
+import { WriteTracker } from './write-tracker.js';
 
 /**
  * `settle` returns after this many polls without a change. Together they must last over a second, because

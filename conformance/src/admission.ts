@@ -2,7 +2,7 @@
 
 import type { Lab } from './lab.js';
 import { absent, fieldAt } from './match.js';
-import type { ApiObject } from './thing.js';
+import type { ApiObject } from './api-object.js';
 import type { ClientConfig } from './webhook-server.js';
 
 export interface AdmissionRequest {

@@ -10,7 +10,7 @@ import {
 } from '@kubelab/e2e/connection';
 import { findMismatch, expect, formatValue } from './match.js';
 import { resourceOf } from './resources.js';
-import type { ApiObject, Manifest, ApiObjectList } from './thing.js';
+import type { ApiObject, Manifest, ApiObjectList } from './api-object.js';
 import { Watch } from './watch.js';
 import type { WebhookServer } from './webhook-server.js';
 

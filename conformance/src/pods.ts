@@ -2,7 +2,7 @@ import WebSocket from 'ws';
 import type { Lab } from './lab.js';
 import { fieldAt } from './match.js';
 import { busybox, idleContainer } from './samples.js';
-import type { ApiObject } from './thing.js';
+import type { ApiObject } from './api-object.js';
 
 export interface PodOptions {
   readonly name?: string;

@@ -4,7 +4,7 @@ import { validObject } from '@kubelab/e2e/samples';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Lab } from './lab.js';
 import { resourceOf } from './resources.js';
-import type { Manifest } from './thing.js';
+import type { Manifest } from './api-object.js';
 import { testStatus, type Sample } from './verbs.js';
 
 export const busybox = 'busybox:1.36';

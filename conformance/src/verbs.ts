@@ -4,7 +4,7 @@ import { versionPath } from '@kubelab/e2e/connection';
 import type { Lab } from './lab.js';
 import { fieldAt, expect, formatValue, including } from './match.js';
 import { resourceOf } from './resources.js';
-import type { ApiObject, Manifest } from './thing.js';
+import type { ApiObject, Manifest } from './api-object.js';
 
 /** Describes the test object of one kind, and the changes to send. */
 export interface Sample {

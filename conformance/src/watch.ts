@@ -1,7 +1,7 @@
 import type { IncomingMessage } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { findMismatch, formatValue } from './match.js';
-import type { ApiObject } from './thing.js';
+import type { ApiObject } from './api-object.js';
 
 export interface WatchEvent {
   readonly type: string;

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Runs a component once the supervisor admits it. Both talk through files in the component's key volume
-# (supervisor/src/containers/hand-out.ts), so this also works for a component that cannot start.
+# (supervisor/src/containers/key-volumes.ts), so this also works for a component that cannot start.
 # usage: admit.sh NAME COMMAND...
 set -u
 name=$1

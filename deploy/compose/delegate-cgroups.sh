@@ -34,7 +34,7 @@ until echo +memory >cgroup.subtree_control; do
   for pid in $pids; do echo "$pid" >components/cgroup.procs || true; done
 done 2>/dev/null
 
-# The kubelet outranks its pods, as in supervisor/src/rootless/control-groups.adapter.ts.
+# The kubelet outranks its pods, as in supervisor/src/rootless/cgroups.adapter.ts.
 if grep -qw cpu cgroup.controllers; then
   echo +cpu >cgroup.subtree_control
   echo 1000 >components/cpu.weight

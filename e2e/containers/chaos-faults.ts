@@ -7,7 +7,7 @@ import { faultNames, faultObjects } from '../src/fault-objects.js';
 import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, waitTimeoutMs } from './compose-cluster.js';
-import { untilVerdictIsClean, untilEchoRuns } from './echo-and-verdict.js';
+import { untilVerdictIsClean, untilEchoRuns } from './recovery-checks.js';
 
 /** All kinds of faults, with the expected description of each. */
 const faultCases: readonly {

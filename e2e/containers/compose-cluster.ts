@@ -6,7 +6,7 @@ import type { Test } from 'tap';
 import { root } from '../src/cluster.js';
 import { fetchFromCondaForge } from '../src/foreign-clients.js';
 import { createKubectl, findKubectls, type Kubectl } from '../src/kubectl.js';
-import { retryOnTimeout } from '../src/observers.js';
+import { retryOnTimeout } from '../src/retry-on-timeout.js';
 import { mustRun, type Result, requireSuccess, run, until } from '../src/run.js';
 
 export const waitTimeoutMs = 90_000;

@@ -6,7 +6,7 @@ import { root } from '../src/cluster.js';
 import { curl } from '../src/http.js';
 import { installLeakCounter } from '../src/leak-counter.js';
 import { startHttpLoad, listNames } from '../src/load.js';
-import { checkSecretIsRedacted } from '../src/opened-secret.js';
+import { checkSecretIsRedacted } from '../src/secret-redaction.js';
 import {
   listIncidents,
   mainStepKindsOf,
@@ -15,14 +15,14 @@ import {
   waitForIncident,
 } from '../src/recorded-history.js';
 import { mustRun, run, runInBackground, until } from '../src/run.js';
-import { runSteps } from '../src/take-steps.js';
+import { runSteps } from '../src/run-steps.js';
 import { afterComposeUp, composeUp, tourSteps, toDockerStep } from '../src/tours.js';
 import { chaosFaultTests, faultContractTests } from './chaos-faults.js';
 import { type ClusterTest, createComposeCluster, docker, findFreeSubnet, waitTimeoutMs } from './compose-cluster.js';
 import { courseTests } from './course.js';
 import { dockerFaultTests } from './docker-faults.js';
 import { mockDockerHub } from './docker-hub.js';
-import { untilEchoRuns } from './echo-and-verdict.js';
+import { untilEchoRuns } from './recovery-checks.js';
 import { failoverTests } from './failover.js';
 import { nodeTests } from './nodes.js';
 import { blockUpstreamDns, takeTourWithDashboard } from './offline-tour.js';

@@ -4,11 +4,11 @@
 import { topologyOf } from '@kubelab/supervisor/cluster';
 import { descriptions, type Instance, instancesOf, machineOf } from '@kubelab/topology';
 import { isBrief } from '../src/brief.js';
-import { readCredentials, sendRequest } from '../src/direct.js';
+import { readCredentials, sendRequest } from '../src/api-request.js';
 import { startHttpLoad, type Load, listNames, measureOutageMs, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
-import { untilVerdictIsClean, untilEchoRuns } from './echo-and-verdict.js';
+import { untilVerdictIsClean, untilEchoRuns } from './recovery-checks.js';
 
 /** The pause between two client requests. It is long, so that the containers get enough CPU time. */
 const loadPauseMs = 150;

@@ -6,7 +6,7 @@ import type { Test } from 'tap';
 import { openDashboard } from '../src/browser.js';
 import { startHttpLoad } from '../src/load.js';
 import { type RunOptions, sleep } from '../src/run.js';
-import { runSteps } from '../src/take-steps.js';
+import { runSteps } from '../src/run-steps.js';
 import { dockerTour } from '../src/tours.js';
 import type { ComposeCluster } from './compose-cluster.js';
 

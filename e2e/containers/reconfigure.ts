@@ -6,7 +6,7 @@ import { listNames } from '../src/load.js';
 import { until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, docker, waitTimeoutMs } from './compose-cluster.js';
 import { startLoad } from './docker-faults.js';
-import { untilVerdictIsClean, untilEchoRuns } from './echo-and-verdict.js';
+import { untilVerdictIsClean, untilEchoRuns } from './recovery-checks.js';
 
 /** Runs `./kubelab`, and checks that it succeeds and prints `expectedLine`. */
 async function expectChange(t: Test, cluster: ComposeCluster, command: string, expectedLine: string): Promise<void> {

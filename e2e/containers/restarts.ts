@@ -6,7 +6,7 @@ import { isBrief } from '../src/brief.js';
 import { curl } from '../src/http.js';
 import { mustRun, until } from '../src/run.js';
 import { type ClusterTest, type ComposeCluster, waitTimeoutMs } from './compose-cluster.js';
-import { untilEchoRuns } from './echo-and-verdict.js';
+import { untilEchoRuns } from './recovery-checks.js';
 
 const recreateCommand = 'docker compose up -d --force-recreate';
 

@@ -1,7 +1,7 @@
 import http from 'node:http';
 import https from 'node:https';
 import type { ComposeCluster } from '../containers/compose-cluster.js';
-import { readCredentials } from '../src/direct.js';
+import { readCredentials } from '../src/api-request.js';
 import { type HttpResponse, readResponse } from '../src/http.js';
 import type { ClientRecord } from '../src/incident-judge.js';
 

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
 import { createComposeCluster, waitTimeoutMs } from '../containers/compose-cluster.js';
-import { untilEchoRuns } from '../containers/echo-and-verdict.js';
+import { untilEchoRuns } from '../containers/recovery-checks.js';
 import { root } from '../src/cluster.js';
 import { compareWithClient } from '../src/incident-judge.js';
 import { sleep, until } from '../src/run.js';
 import { type Client, startClients } from './clients.js';
-import { type MatrixRow, matrixRows } from './rows.js';
+import { type MatrixRow, matrixRows } from './fault-matrix.js';
 
 const faultDurationMs = 10_000;
 /**

@@ -3,7 +3,7 @@
 import type { Incident, IncidentSummary } from '@kubelab/history/incidents';
 import type { LogLine } from '@kubelab/history/logs';
 import type { UsageResponse } from '@kubelab/history/usage';
-import { readCredentials, sendRequest } from './direct.js';
+import { readCredentials, sendRequest } from './api-request.js';
 import { until } from './run.js';
 
 const dashboardPortOffset = 55;

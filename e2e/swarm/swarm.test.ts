@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import t, { type Test } from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
-import { readCredentials, sendRequest } from '../src/direct.js';
+import { readCredentials, sendRequest } from '../src/api-request.js';
 import { installLeakCounter } from '../src/leak-counter.js';
 import { type Load, measureOutageMs, startWriteLoad } from '../src/load.js';
 import { until } from '../src/run.js';

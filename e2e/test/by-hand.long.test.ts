@@ -22,7 +22,7 @@ import { root } from '../src/cluster.js';
 import { startGuideShell } from '../src/guide-shell.js';
 import { findKubectls } from '../src/kubectl.js';
 import { mustRun, run } from '../src/run.js';
-import { untilSubnetIsFree } from '../src/turns.js';
+import { untilSubnetIsFree } from '../src/port-locks.js';
 
 /** The port that the guide uses. */
 const port = 10_443;

@@ -14,7 +14,7 @@ import { createRealWorld } from '@kubelab/world';
 import { listeningPort } from '@kubelab/world/helpers';
 import t from 'tap';
 import { testCluster, unreplicatedConfig } from '../src/cluster.js';
-import { readCredentials, sendRequest } from '../src/direct.js';
+import { readCredentials, sendRequest } from '../src/api-request.js';
 import { until } from '../src/run.js';
 
 const port = 24_043;

@@ -10,7 +10,7 @@ import {
   waitForIncident,
 } from '../src/recorded-history.js';
 import { sleep, until } from '../src/run.js';
-import { reserveEchoPort } from '../src/turns.js';
+import { reserveEchoPort } from '../src/port-locks.js';
 import { killComponent, measureFaultUnderLoad } from '../src/under-load.js';
 
 /**

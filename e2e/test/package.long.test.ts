@@ -15,7 +15,7 @@ import { writeConfigFlags, root, unreplicatedConfig } from '../src/cluster.js';
 import { runNpm } from '../src/npm.js';
 import { packKubelab } from '../src/package.js';
 import { mustRun } from '../src/run.js';
-import { untilSubnetIsFree } from '../src/turns.js';
+import { untilSubnetIsFree } from '../src/port-locks.js';
 
 /** Installs the package like a user, in an empty folder outside of the checkout. */
 const folder = mkdtempSync(join(tmpdir(), 'kubelab-package-'));

@@ -5,9 +5,9 @@ import t from 'tap';
 import { isBrief } from '../src/brief.js';
 import { root } from '../src/cluster.js';
 import { mustRun, run } from '../src/run.js';
-import { runSteps } from '../src/take-steps.js';
+import { runSteps } from '../src/run-steps.js';
 import { npmStartSteps, tourSteps } from '../src/tours.js';
-import { reserveEchoPort, untilSubnetIsFree } from '../src/turns.js';
+import { reserveEchoPort, untilSubnetIsFree } from '../src/port-locks.js';
 
 /** A copy of the checkout, because the commands use its `.kubelab` folder and the default ports. */
 const checkoutCopy = mkdtempSync(join(tmpdir(), 'kubelab-readme-'));

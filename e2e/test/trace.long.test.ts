@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { buildTraceTree, type SpanRecord } from '@kubelab/telemetry';
 import t, { type Test } from 'tap';
 import { testCluster } from '../src/cluster.js';
-import { checkSecretIsRedacted } from '../src/opened-secret.js';
+import { checkSecretIsRedacted } from '../src/secret-redaction.js';
 import { until } from '../src/run.js';
 
 /** `kubelab trace apply` must give one connected trace, from the request until the Service responds. */

@@ -4,7 +4,7 @@ import { ApiError, type ContainerStatus, type Pod, podKind } from '@kubelab/api'
 import { KubectlError } from './contract.js';
 import { execOrAttach, podPath } from './pods.js';
 import type { Session } from './session.js';
-import { watchUntil } from './until.js';
+import { watchUntil } from './watch-until.js';
 
 const startTimeoutMs = 60_000;
 

@@ -3,7 +3,7 @@ import { rethrowAsFailure } from './errors.js';
 import { podSpecOf } from './pods.js';
 import type { ObjectWithKind, Session } from './session.js';
 import { readSelectedObjects, refuseAllWithSelector } from './targets.js';
-import { threeWayPatch } from './three-way.js';
+import { threeWayPatch } from './three-way-patch.js';
 
 export const containersFlag = '-c, --containers=PATTERN';
 

@@ -3,7 +3,7 @@ import { ignoreNotFound, rethrowWithFile } from './errors.js';
 import { typeName } from './printers.js';
 import type { ObjectWithKind, Session } from './session.js';
 import type { Target } from './targets.js';
-import { deadlineOf, waitForDeletion } from './until.js';
+import { deadlineOf, waitForDeletion } from './watch-until.js';
 
 interface DeletionOptions {
   readonly propagationPolicy: string;

@@ -24,7 +24,7 @@ import { ClusterOptionError, ClusterTimeoutError } from './errors.js';
 import type { FaultObjects } from './fault-objects.js';
 import { FaultInjector, type FaultTargets } from './faults.js';
 import { type Internals, registerInternals } from './internals.js';
-import { adminUser, Credentials } from './kubeconfigs.js';
+import { adminUser, Credentials } from './credentials.js';
 import { readCrds, readManifests, type SourcedObject } from './manifest-files.js';
 import type { ComponentConfigFactory } from './nodes.js';
 import { type CheckedOptions, checkOptions, checkUser, type StartOptions } from './options.js';

@@ -1,7 +1,7 @@
 import { type RunningDashboard, startDashboard } from '@kubelab/dashboard';
 import { groups } from '@kubelab/pki';
 import type { Address } from '@kubelab/world';
-import { adminUser } from './kubeconfigs.js';
+import { adminUser } from './credentials.js';
 import type { NodeOptions } from './nodes.js';
 
 const componentName = 'dashboard-0';

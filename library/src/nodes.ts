@@ -8,7 +8,7 @@ import { type RunningKubeProxy, startKubeProxy } from '@kubelab/kube-proxy';
 import { startKubelet, stopAllPods } from '@kubelab/kubelet';
 import { groups } from '@kubelab/pki';
 import type { Address, TlsMaterial, World } from '@kubelab/world';
-import type { Credentials } from './kubeconfigs.js';
+import type { Credentials } from './credentials.js';
 import type { Subnet } from './subnets.js';
 
 const containerRestartBackoffMs = 1_000;

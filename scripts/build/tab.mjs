@@ -34,7 +34,7 @@ const unusedModules = [
 /** The start of a cluster calls none of these, so they are not part of the initial download. */
 const lazyModules = [
   'packages/api/src/go/values.ts',
-  'packages/checker/src/checker/picture.ts',
+  'packages/checker/src/checker/counterexample-html.ts',
   'services/apiserver/src/aggregation/extension-documents.ts',
   'services/apiserver/src/crd/openapi.ts',
   'services/apiserver/src/non-resource-paths.ts',

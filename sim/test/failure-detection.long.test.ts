@@ -2,7 +2,7 @@ import { type Node, nodeKind } from '@kubelab/api';
 import type { Client } from '@kubelab/client';
 import { createSimulation, type Simulation, type TimingsName } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { SimulatedCluster } from '../src/kubernetes/hosts.js';
+import { SimulatedCluster } from '../src/kubernetes/simulated-cluster.js';
 
 // Measures in virtual time how soon the failure of each component is detected
 // (docs/design/failure-detection.md).

@@ -1,6 +1,6 @@
 import type { Incident, IncidentStep } from '@kubelab/history/incidents';
 import t, { type Test } from 'tap';
-import { IncidentCluster, type ObservedEvent } from '../src/incidents/scene.js';
+import { IncidentCluster, type ObservedEvent } from '../src/incidents/incident-cluster.js';
 
 // Compares the incident reports of the history service (history-0) with the events that an independent
 // observer recorded in the simulation.

@@ -17,7 +17,7 @@ case $data in
 *) mount -n -t tmpfs -o mode=1777,nosuid,nodev tmpfs /dev/shm ;;
 esac
 
-# Other networks answer only to the address of the interface tap0 (way-out.adapter.ts), not to those of pods.
+# Other networks answer only to the address of the interface tap0 (outbound-network.adapter.ts), not to those of pods.
 masquerade() {
   nft 'table ip kubelab-outside {
     chain postrouting {

@@ -2,8 +2,8 @@
 
 import type { ToWorker } from '@kubelab/dashboard/tab';
 import { decodeMoment, momentBefore } from './run/moment.js';
-import { Replayer } from './run/replica.js';
-import { DashboardServer, errorText, type PostToDashboard } from './view/page-server.js';
+import { Replayer } from './run/replayer.js';
+import { DashboardServer, errorText, type PostToDashboard } from './view/dashboard-server.js';
 
 interface Port {
   onmessage: (event: { readonly data: ToWorker }) => void;

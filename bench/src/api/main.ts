@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describeMachine } from '../machine.js';
 import { type ApiMeasurement, type ApiRow, apiRows } from './rows.js';
-import { ApiCluster, cpuMsOf } from './server.js';
+import { ApiCluster, cpuMsOf } from './api-cluster.js';
 
 export interface ApiBenchOptions {
   readonly root: string;

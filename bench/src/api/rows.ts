@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@kubelab/e2e';
 import { type Bundle, generateBundleObjects, bundles } from './bundles.js';
 import type { HttpResult } from './http-client.js';
-import type { ApiCluster } from './server.js';
+import type { ApiCluster } from './api-cluster.js';
 import { webhookLabel, withWebhook } from './webhook.js';
 
 export interface ApiMeasurement {

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { ApiCluster } from '../api/server.js';
+import { ApiCluster } from '../api/api-cluster.js';
 import { describeMachine } from '../machine.js';
 
 export interface FairnessOptions {

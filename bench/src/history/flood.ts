@@ -3,7 +3,7 @@ import { type Pod, podKind } from '@kubelab/api';
 import { median } from '../median.js';
 import type { BenchCluster } from '../workloads/bench-cluster.js';
 import { readProcessMetrics } from '../workloads/process-metrics.js';
-import type { HistoryClient } from './history.js';
+import type { HistoryClient } from './history-client.js';
 
 const linesPerSecond = 5_000;
 const pollMs = 50;

@@ -6,7 +6,7 @@ import { BenchCluster } from '../workloads/bench-cluster.js';
 import { readProcessMetrics } from '../workloads/process-metrics.js';
 import { fillLogHistory, msPerLine } from './fill.js';
 import { type FloodMetrics, measureFlood } from './flood.js';
-import { HistoryClient } from './history.js';
+import { HistoryClient } from './history-client.js';
 
 export interface HistoryBenchOptions {
   readonly root: string;

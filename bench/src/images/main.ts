@@ -4,7 +4,7 @@ import { median } from '../median.js';
 import { type BenchImage, type ImageOptions, imageSources, withBenchImage } from './bench-image.js';
 import { runKubelab, type Metrics, runCommand } from './commands.js';
 import { measureFirstUse } from './first-use.js';
-import { measureContainerd, measureDocker } from './peers.js';
+import { measureContainerd, measureDocker } from './docker-containerd.js';
 import { cacheEnvironment, measureRerun } from './rerun.js';
 
 const benchmarks = ['first-use', 'docker', 'containerd', 'rerun'] as const;

@@ -1,4 +1,4 @@
-import type { ApiCluster } from '../api/server.js';
+import type { ApiCluster } from '../api/api-cluster.js';
 
 /**
  * Counts the scheduled pods whose `app` label has the given value. Kubernetes closes a watch that falls

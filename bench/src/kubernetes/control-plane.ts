@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '@kubelab/e2e';
 import { runLoad } from '../api/rows.js';
-import type { ApiCluster } from '../api/server.js';
+import type { ApiCluster } from '../api/api-cluster.js';
 import { watchBoundPods } from './bound-pods.js';
 import { type Measurement, measureMemory, type Suite } from './measurement.js';
 

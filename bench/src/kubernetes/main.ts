@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { findKubernetesBinary } from '@kubelab/e2e';
 import { describeServers } from '../api/main.js';
-import { ApiCluster } from '../api/server.js';
+import { ApiCluster } from '../api/api-cluster.js';
 import { describeMachine } from '../machine.js';
 import { median } from '../median.js';
 import { apiserverSuite } from './apiserver.js';

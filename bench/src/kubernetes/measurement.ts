@@ -1,4 +1,4 @@
-import type { ApiCluster } from '../api/server.js';
+import type { ApiCluster } from '../api/api-cluster.js';
 import { readProcessMetrics } from '../workloads/process-metrics.js';
 
 /** One result of the benchmark that compares kubelab with Kubernetes. */

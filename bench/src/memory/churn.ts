@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CustomResourceDefinition } from '@kubelab/api';
-import type { ApiCluster } from '../api/server.js';
-import { generateLargeCrds } from './definitions.js';
+import type { ApiCluster } from '../api/api-cluster.js';
+import { generateLargeCrds } from './large-crds.js';
 
 const definitionCount = 60;
 const totalCrdBytes = 5_800_000;

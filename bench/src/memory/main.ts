@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ApiCluster } from '../api/server.js';
+import { ApiCluster } from '../api/api-cluster.js';
 import { describeMachine } from '../machine.js';
 import { readProcessMetrics } from '../workloads/process-metrics.js';
 import { churnCrds, churnTitle } from './churn.js';

@@ -6,7 +6,7 @@ import { messageOf } from '@kubelab/world/helpers';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { HeapProbe } from './heap-probe.js';
 import type { SnapshotPair, SnapshotRun } from './snapshot-cluster.js';
-import { roundMs, SteadyWorkload } from './steady-work.js';
+import { roundMs, SteadyWorkload } from './steady-workload.js';
 import { listClusterProcesses } from './usage.js';
 
 const port = 27_443;

@@ -8,7 +8,7 @@ import { sumBytesByRetainer, computeHeapGrowth } from './heap-census.js';
 import { HeapProbe } from './heap-probe.js';
 import { runSnapshotCluster } from './snapshot-cluster.js';
 import { SteadyReport } from './steady-report.js';
-import { roundMs, SteadyWorkload } from './steady-work.js';
+import { roundMs, SteadyWorkload } from './steady-workload.js';
 import { measureDiskBytes, averageSamples, type Sample, createUsageSampler } from './usage.js';
 
 /** Time for the startup garbage to be collected. */

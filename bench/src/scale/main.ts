@@ -5,8 +5,8 @@ import { describeMachine } from '../machine.js';
 import { BenchCluster } from '../workloads/bench-cluster.js';
 import { Application } from './application.js';
 import { type Cost, measureCost, type Usage } from './cost.js';
-import { measureDashboardCosts } from './page.js';
-import { earlyPod, type Recording, writeSyntheticHistory } from './past.js';
+import { measureDashboardCosts } from './dashboard.js';
+import { earlyPod, type Recording, writeSyntheticHistory } from './synthetic-history.js';
 
 const hollowNodes = 20;
 const hoursOfHistory = [1, 8];

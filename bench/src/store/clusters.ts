@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { flagArgs } from '../flags.js';
-import type { DriverReport, DriverTask } from './job.js';
+import type { DriverReport, DriverTask } from './driver-task.js';
 
 const execFileAsync = promisify(execFile);
 const members = [0, 1, 2] as const;

@@ -3,7 +3,7 @@ import { connectStore, prefixEnd, type Store, StoreError, type TxnRequest } from
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks } from '@kubelab/wire';
 import { createRealWorld, type World } from '@kubelab/world';
-import type { DriverReport, DriverTask } from './job.js';
+import type { DriverReport, DriverTask } from './driver-task.js';
 
 /**
  * How many puts the writer may be ahead of the watchers, so that the result is the

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { StoreCluster } from './clusters.js';
-import type { DriverTask } from './job.js';
+import type { DriverTask } from './driver-task.js';
 
 /** One measurement of one cluster. */
 export interface Measurement {

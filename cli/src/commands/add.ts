@@ -1,6 +1,6 @@
 import { addableNames, scalableKinds } from '@kubelab/supervisor/kinds';
 import { Argument } from 'commander';
-import type { AddFlags } from '../features/reconfigure/requests.js';
+import type { AddFlags } from '../features/reconfigure/add-arguments.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples } from '../flags/help.js';
 import { collectValues } from '../host/option-values.js';
@@ -30,7 +30,7 @@ export const addAddCommand: AddCommand = (program, host, getDataDirectory, withE
       ),
     )
     .action(async (kindName: string, args: string[], flags: AddFlags) => {
-      const { parseAddArguments } = await import('../features/reconfigure/requests.js');
+      const { parseAddArguments } = await import('../features/reconfigure/add-arguments.js');
       const addition = parseAddArguments(host, { kindName, args, flags });
       const { changeCluster } = await import('../actions/reconfigure/change.js');
       await withExitCode(

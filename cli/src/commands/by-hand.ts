@@ -92,7 +92,7 @@ function addProcessCommands(byHand: Command, host: CommandHost, getDataDirectory
       .argument('<name...>')
       .addHelpText('after', byHandExamples(`${action} scheduler-0`))
       .action(async (names: string[]) =>
-        (await import('../actions/by-hand/end.js')).killOrStop(host, getDataDirectory(), action, names),
+        (await import('../actions/by-hand/kill-or-stop.js')).killOrStop(host, getDataDirectory(), action, names),
       );
 }
 

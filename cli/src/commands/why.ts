@@ -1,5 +1,5 @@
 import type { ActionHost } from '../actions/action-host.js';
-import type { WhyQuery } from '../actions/why/why-question.js';
+import type { WhyQuery } from '../actions/why/why-query.js';
 import { resolveNamespace } from '../features/kubeconfig/chosen-namespace.js';
 import type { AddCommand } from '../flags/add-command.js';
 import { examples, outputOption } from '../flags/help.js';
@@ -40,7 +40,7 @@ export const addWhyCommand: AddCommand<ActionHost> = (program, host, getDataDire
       ),
     )
     .action(async (object: string | undefined, options: WhyCommandOptions) => {
-      const { answerWhy } = host.actions ?? (await import('../actions/why/why-question.js'));
+      const { answerWhy } = host.actions ?? (await import('../actions/why/why-query.js'));
       const namespace = await resolveNamespace(host, getDataDirectory(), options.namespace);
       const isNamespaceImplicit = options.namespace === undefined;
       await withExitCode(

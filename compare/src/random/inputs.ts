@@ -1,5 +1,5 @@
 import { thingsPath } from '../scenarios/api/custom.js';
-import { freeFormSchema, createCrd, joinSteps, headerOfThing, crdVersion } from '../scenarios/registry/parts.js';
+import { freeFormSchema, createCrd, joinSteps, headerOfThing, crdVersion } from '../scenarios/registry/script-fragments.js';
 import type { RandomChoice } from './pick.js';
 
 /*

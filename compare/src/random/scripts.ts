@@ -15,8 +15,8 @@ import {
   headerOfThing,
   crdVersion,
   webhookConversion,
-} from '../scenarios/registry/parts.js';
-import { header } from '../scenarios/usage/parts.js';
+} from '../scenarios/registry/script-fragments.js';
+import { header } from '../scenarios/usage/script-fragments.js';
 import { webhookScenario } from '../scenarios/usage/webhooks.js';
 import type { RandomChoice } from './pick.js';
 

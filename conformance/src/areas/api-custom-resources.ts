@@ -3,10 +3,10 @@
 
 import { listOf, propertiesOf } from '@kubelab/world/helpers';
 import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { anySchema, crdManifest, installCrd, groupOf, objectSchema, untilEstablished } from '../custom.js';
+import { anySchema, crdManifest, installCrd, groupOf, objectSchema, untilEstablished } from '../custom-resources.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';
-import type { ApiObject } from '../thing.js';
+import type { ApiObject } from '../api-object.js';
 import { testCondition } from '../verbs.js';
 
 const check = checkFactoryFor('api-machinery');

@@ -5,7 +5,7 @@ import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { idleContainer, podTemplate, makeWorkload } from '../samples.js';
-import type { ApiObject } from '../thing.js';
+import type { ApiObject } from '../api-object.js';
 import { testCondition } from '../verbs.js';
 
 const check = checkFactoryFor('api-machinery');

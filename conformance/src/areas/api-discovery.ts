@@ -2,12 +2,12 @@
 // separate namespace.
 
 import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { installCrd, groupOf } from '../custom.js';
+import { installCrd, groupOf } from '../custom-resources.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { resourceOf } from '../resources.js';
 import { podTemplate } from '../samples.js';
-import type { ApiObjectList } from '../thing.js';
+import type { ApiObjectList } from '../api-object.js';
 
 const check = checkFactoryFor('api-machinery');
 const aggregatedAccept = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';

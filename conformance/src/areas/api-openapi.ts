@@ -2,7 +2,7 @@
 // custom resource.
 
 import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { anySchema, installCrd, groupOf, objectSchema } from '../custom.js';
+import { anySchema, installCrd, groupOf, objectSchema } from '../custom-resources.js';
 import { kubectl, kubectlOutput } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { expect, formatValue } from '../match.js';

@@ -5,7 +5,7 @@ import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { expect } from '../match.js';
 import { makeWorkload } from '../samples.js';
-import type { Manifest } from '../thing.js';
+import type { Manifest } from '../api-object.js';
 
 const check = checkFactoryFor('api-machinery');
 

@@ -13,7 +13,7 @@ import {
   type Verdict,
 } from '../admission.js';
 import { checkFactoryFor, type Behaviour } from '../contract.js';
-import { crdManifest, installCrd, groupOf, objectSchema, useVersion } from '../custom.js';
+import { crdManifest, installCrd, groupOf, objectSchema, useVersion } from '../custom-resources.js';
 import { kubectl } from '../kubectl.js';
 import type { Lab } from '../lab.js';
 import { absent, expect, including } from '../match.js';

@@ -6,7 +6,7 @@ import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { busybox, podTemplate } from '../samples.js';
-import type { ApiObject, Manifest } from '../thing.js';
+import type { ApiObject, Manifest } from '../api-object.js';
 import { checkStatus, testStatus } from '../verbs.js';
 
 const baseCheck = checkFactoryFor('apps');

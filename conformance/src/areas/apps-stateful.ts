@@ -7,7 +7,7 @@ import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { startPod, untilRunning } from '../pods.js';
 import { busybox, makeWorkload } from '../samples.js';
-import type { ApiObject } from '../thing.js';
+import type { ApiObject } from '../api-object.js';
 import { startServer } from './network.js';
 
 const baseCheck = checkFactoryFor('apps');

@@ -7,7 +7,7 @@ import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue, including } from '../match.js';
 import { createUnscheduledPod, exec, runInPod, startPod, untilRunning } from '../pods.js';
-import type { ApiObject } from '../thing.js';
+import type { ApiObject } from '../api-object.js';
 import { testCondition } from '../verbs.js';
 
 const check = checkFactoryFor('auth');

@@ -5,7 +5,7 @@ import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, including } from '../match.js';
 import { runInPod, startPod, untilRunning } from '../pods.js';
-import type { ApiObject } from '../thing.js';
+import type { ApiObject } from '../api-object.js';
 import { collectResponders, createService, startServer, untilEndpoints, untilResponds } from './network.js';
 
 const baseCheck = checkFactoryFor('network');

@@ -7,7 +7,7 @@ import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue, including, nslookupAddress } from '../match.js';
 import { runInPod, startPod, untilRunning } from '../pods.js';
 import { sampleFor } from '../samples.js';
-import type { ApiObject } from '../thing.js';
+import type { ApiObject } from '../api-object.js';
 import { checkDeleteCollection, checkStatus, testCondition } from '../verbs.js';
 
 const baseCheck = checkFactoryFor('network');

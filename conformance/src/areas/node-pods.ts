@@ -7,7 +7,7 @@ import { checkFactoryFor, type Behaviour } from '../contract.js';
 import type { Lab } from '../lab.js';
 import { absent, fieldAt, expect, formatValue } from '../match.js';
 import { createUnscheduledPod, exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
-import type { ApiObject } from '../thing.js';
+import type { ApiObject } from '../api-object.js';
 import { checkStatus, testCondition } from '../verbs.js';
 
 const baseCheck = checkFactoryFor('node');

@@ -6,7 +6,7 @@ import type { Lab } from '../lab.js';
 import { fieldAt, expect, formatValue } from '../match.js';
 import { exec, readLog, runInPod, startPod, untilRunning } from '../pods.js';
 import { busybox, idleContainer } from '../samples.js';
-import type { Manifest } from '../thing.js';
+import type { Manifest } from '../api-object.js';
 
 const baseCheck = checkFactoryFor('storage');
 const check = (title: string, run: (lab: Lab) => Promise<void>) => baseCheck(title, run, { needs: ['nodes'] });

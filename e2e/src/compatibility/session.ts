@@ -8,7 +8,7 @@ import { blockDockerHub } from '@kubelab/registry/mock';
 import { WebSocket } from 'ws';
 import { type TestCluster, testCluster } from '../cluster.js';
 import { run, sleep } from '../run.js';
-import { untilSubnetIsFree } from '../turns.js';
+import { untilSubnetIsFree } from '../port-locks.js';
 import type { CompatibilityCall } from './calls.js';
 import { fixturesFolder, jsonFacts, findLostFacts } from './facts.js';
 

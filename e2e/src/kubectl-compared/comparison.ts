@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { goJson } from '@kubelab/api';
 import { startBuiltInKubectl } from '../built-in-kubectl.js';
 import { sleep, until } from '../run.js';
-import { ResettableCluster } from './bench.js';
+import { ResettableCluster } from './resettable-cluster.js';
 import { type Case, type Step, splitArguments } from './contract.js';
 import { describedObjects } from './described-objects.js';
 import { knownDifferences, maskObjects, maskOutput } from './masks.js';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { goJson, type KubeObject, parseManifests, parseYaml } from '@kubelab/api';
 import { KubectlError, RefusedError } from '../contract.js';
 import { parseFile } from '../user-files.js';
-import { type Resource, rename, updateNameReferences } from './changes.js';
+import { type Resource, rename, updateNameReferences } from './transformers.js';
 import {
   applyPatches,
   type BuildSession,

@@ -19,7 +19,7 @@ import {
   schemaOf,
   setImage,
   templatePathsOf,
-} from './changes.js';
+} from './transformers.js';
 
 /** The part of a session that a kustomize build uses. It needs no cluster. */
 export interface BuildSession {

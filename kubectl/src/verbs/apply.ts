@@ -5,7 +5,7 @@ import { applyManager, lastAppliedAnnotation, lastAppliedOf, withLastApplied } f
 import { fileFlag, forEachManifest, requireOnlyFiles, directoryFlags } from '../manifests.js';
 import { type ObjectWithKind, type Session, type Verb, writeFlags } from '../session.js';
 import { isSelected, readTarget, requireName, resolveTargets, selectorFlags } from '../targets.js';
-import { threeWayPatch } from '../three-way.js';
+import { threeWayPatch } from '../three-way-patch.js';
 import { yamlOutput } from '../yaml-output.js';
 
 /**

@@ -6,7 +6,7 @@ import { fileFlag, forEachManifest, requireOnlyFiles, directoryFlags } from '../
 import { manifestText } from '../printers.js';
 import type { ObjectWithKind, Session, Verb } from '../session.js';
 import { requireName } from '../targets.js';
-import { threeWayPatch } from '../three-way.js';
+import { threeWayPatch } from '../three-way-patch.js';
 import { unifiedHunks } from '../unified-diff.js';
 
 /** The exit code for errors. Exit code 1 means that objects differ. */

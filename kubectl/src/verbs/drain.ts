@@ -2,7 +2,7 @@ import { ApiError, type Pod, podKind } from '@kubelab/api';
 import { KubectlError } from '../contract.js';
 import { ignoreNotFound, joinErrors, toKubectlError } from '../errors.js';
 import type { Session, Verb } from '../session.js';
-import { deadlineOf, waitForDeletion } from '../until.js';
+import { deadlineOf, waitForDeletion } from '../watch-until.js';
 import { nodeFlags, setSchedulable } from './cordon.js';
 
 const retryDelayMs = 5_000;

@@ -5,7 +5,7 @@ import { fileFlag } from '../manifests.js';
 import { manifestText } from '../printers.js';
 import type { ObjectWithKind, Session, Verb } from '../session.js';
 import { readSelectedObjects } from '../targets.js';
-import { threeWayPatch } from '../three-way.js';
+import { threeWayPatch } from '../three-way-patch.js';
 import { parseFile } from '../user-files.js';
 
 const instruction = 'Change the object and save it. An empty file cancels the edit.';

@@ -4,7 +4,7 @@ import { KubectlError } from '../contract.js';
 import { requireRollouts } from '../revisions.js';
 import type { Verb } from '../session.js';
 import { readSelectedObjects, reportNoResources, selectorFlags } from '../targets.js';
-import { deadlineOf, watchUntil } from '../until.js';
+import { deadlineOf, watchUntil } from '../watch-until.js';
 
 export const rolloutStatus: Verb = {
   name: 'rollout status',

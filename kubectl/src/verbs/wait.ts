@@ -3,7 +3,7 @@ import { KubectlError } from '../contract.js';
 import { compileFieldPath } from '../json-path-template.js';
 import type { Session, Verb } from '../session.js';
 import { listFlags, readObjects, readSelectedObjects, resolveTargets, targetFlags } from '../targets.js';
-import { timeoutError, watchUntil, waitForDeletion } from '../until.js';
+import { timeoutError, watchUntil, waitForDeletion } from '../watch-until.js';
 
 const timeoutMsDefault = 30_000;
 const pollMs = 500;

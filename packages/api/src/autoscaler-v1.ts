@@ -2,7 +2,7 @@ import { ApiError, type KubeObject } from './contract.js';
 import { decodeAs } from './decode.js';
 import type { HorizontalPodAutoscalerBehavior, HPAScalingRules } from './generated/types.js';
 import { isObject, type JsonObject } from './json/json.js';
-import { cpuMetric } from './rules/conditions.js';
+import { cpuMetric } from './rules/conditional-defaults.js';
 
 /*
  * Converts HorizontalPodAutoscalers between autoscaling/v1 and v2. The only metric that v1 has fields for is

@@ -5,7 +5,7 @@ import { deepClone, isObject, type JsonObject, setField } from './json/json.js';
 import { findKind, groupVersionOf } from './kinds.js';
 import { type Field, type FieldType, hasType, objectType, type ScalarType } from './schema.js';
 import { fieldErrors, statusErrors } from './status-errors.js';
-import { canonicalTime } from './values/names.js';
+import { canonicalTime } from './values/names-and-times.js';
 import { parseQuantity } from './values/quantity.js';
 import type { Versioned } from './version.js';
 

@@ -15,7 +15,7 @@ import type {
 import { deepClone, isObject, type JsonObject } from './json/json.js';
 import { goType } from './normalize/go-type.js';
 import { withoutZeros } from './normalize/zero-values.js';
-import { conditionalDefaults, templateLabels } from './rules/conditions.js';
+import { conditionalDefaults, templateLabels } from './rules/conditional-defaults.js';
 import { rulesOf, shortType } from './rules/index.js';
 
 import { type FieldType, objectType } from './schema.js';

@@ -10,7 +10,7 @@ export { base64Error, goKindOf, jsonTypeOf } from './go/decode-errors.js';
 export { jsonSyntaxError } from './go/json-syntax.js';
 export { jsonText, parseExact } from './json/exact-json.js';
 export { goJson } from './json/go-json.js';
-export { internString } from './json/interned.js';
+export { internString } from './json/intern-string.js';
 export * from './json/json.js';
 export { type JsonPath, jsonPathText, parseJsonPath, parseJsonPathTemplate } from './json/json-path.js';
 export { JsonPathError } from './json/json-path-syntax.js';
@@ -26,7 +26,7 @@ export {
   isIntentSchemaError,
   undeclaredFieldsMessage,
   intentSchemaError,
-} from './patch/declared.js';
+} from './patch/intent-schema.js';
 export { managedFieldsError } from './patch/entries.js';
 export type { ConvertVersion } from './patch/field-versions.js';
 export { goText } from './patch/go-text.js';
@@ -116,7 +116,7 @@ export {
   canonicalCidr,
   standardIp,
 } from './values/ip.js';
-export { formatAge, generateName, microTimestamp, stableHash, timestamp } from './values/names.js';
+export { formatAge, generateName, microTimestamp, stableHash, timestamp } from './values/names-and-times.js';
 export { type PemBlock, parsePemBlocks } from './values/pem.js';
 export {
   addQuantities,

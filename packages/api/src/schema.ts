@@ -1,7 +1,7 @@
 // The type registry: the fields of each API type, as decoding, defaulting and patching need them.
 
 import { schema as table } from './generated/schema.js';
-import { internString } from './json/interned.js';
+import { internString } from './json/intern-string.js';
 
 export type ScalarType =
   | 'string'

@@ -2,7 +2,7 @@
 
 import type { FaultPod } from './effect.js';
 import type { Fault } from './faults.js';
-import type { Illustration } from './stage.js';
+import type { Illustration } from './guide-page.js';
 
 /** The source of a fault: the CLI (`command`), the dashboard (`page`), a Fault API object, or a scenario. */
 export type FaultOrigin = 'command' | 'page' | 'object' | 'scenario';

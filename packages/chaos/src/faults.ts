@@ -20,7 +20,7 @@ import { podKillFaultType } from './kinds/pod-kill.js';
 import { podDelay, podLinkFaultType, podPartition } from './kinds/pod-network.js';
 import { powerOffFaultType } from './kinds/power-off.js';
 import { processFaultType } from './kinds/process.js';
-import { parsePlacementTarget } from './place.js';
+import { parsePlacementTarget } from './placement-target.js';
 import { formatDuration } from './quantities.js';
 
 /** All types of faults, in the order in which users see them. */

@@ -18,7 +18,7 @@ export {
   runControllers,
 } from './controllers.js';
 export { findCustomKind } from './custom-kinds.js';
-export { EndpointSyncLimiter } from './endpoint-pacer.js';
+export { EndpointSyncLimiter } from './endpoint-sync-limiter.js';
 export { type EventInput, EventRecorder } from './events.js';
 export { type Health, HealthChecks, type OpenProbe, wireProbes } from './health-checks.js';
 export { type Index, Informer, type InformerHandlers, keyOf, splitKey } from './informer.js';
@@ -27,7 +27,7 @@ export { describeApiMessage } from './message-label.js';
 export { renewNodeLease } from './node-lease.js';
 export { type ProcessWatch, type WatchProcess, createWatchableProcess } from './process-watch.js';
 export { QueueMetrics } from './queue-metrics.js';
-export { type EndpointChange, endpointChanges, podSubject } from './steps.js';
+export { type EndpointChange, endpointChanges, podSubject } from './incident-subjects.js';
 export type * from './transport.js';
 export { apiTransportOver, connectApiserver, writeMayHaveExecuted } from './wire-transport.js';
 export {

@@ -11,9 +11,9 @@ import {
 import type { World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
 import { type ComponentFaults, type RunningComponent, requireOperator } from './contract.js';
-import { debugEndpoints, isAllowedForNonOperator } from './debug-pages.js';
+import { debugEndpoints, isAllowedForNonOperator } from './debug-endpoints.js';
 import type { DiskFault, DnsFault, WorldFaults } from './faulty-world.js';
-import { type Feed, streamFeed, wantsFollow } from './follow.js';
+import { type Feed, streamFeed, wantsFollow } from './stream-feed.js';
 import { journalMethod, journalStream } from './journal-service.js';
 import { messageLog, messagesFeed } from './messages-feed.js';
 

@@ -4,7 +4,7 @@
 import { matchesKind, type MessageCollector, type MessageListener, type MessageLog } from '@kubelab/telemetry';
 import { type CapturedRecord, ContentBudget } from '@kubelab/telemetry/contents';
 import { isRecord } from '@kubelab/world/helpers';
-import type { Feed } from './follow.js';
+import type { Feed } from './stream-feed.js';
 import { journalMethod } from './journal-service.js';
 
 /** Messages of the debug service itself are omitted. */

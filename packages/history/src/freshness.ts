@@ -1,4 +1,4 @@
-import { dateText, spanText } from './incident-words.js';
+import { dateText, spanText } from './incident-text.js';
 import type { Freshness } from './incidents.js';
 
 /** Data up to this age counts as current. */

@@ -1,4 +1,4 @@
-import { outcomeText } from './incident-words.js';
+import { outcomeText } from './incident-text.js';
 import type { Incident, IncidentList, IncidentStep } from './incidents.js';
 import { causesOf, componentOf, componentKindOf, stepsByNumber } from './timeline.js';
 

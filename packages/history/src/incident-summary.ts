@@ -1,4 +1,4 @@
-import { missingStepsTexts, outcomeText, spanText } from './incident-words.js';
+import { missingStepsTexts, outcomeText, spanText } from './incident-text.js';
 import type { Incident } from './incidents.js';
 import { timelineRows, totalTimerWaitMs } from './timeline.js';
 

@@ -1,6 +1,6 @@
 import { element, type Markup } from './incident-markup.js';
 import { type SummarySection, summaryOf } from './incident-summary.js';
-import { pluralize, dateText, overlapText, recoveryLabel, recoveryText, spanText } from './incident-words.js';
+import { pluralize, dateText, overlapText, recoveryLabel, recoveryText, spanText } from './incident-text.js';
 import type { Incident } from './incidents.js';
 import { type TimelineRow, totalTimerWaitMs } from './timeline.js';
 import { axisMarkup } from './timeline-axis.js';

@@ -1,6 +1,6 @@
 import type { Effect, Interval, StateInterval } from './availability.js';
 import { classNames, element, type Markup } from './incident-markup.js';
-import { pluralize, offsetText, recoveryLabel, settingText, spanText, waitText } from './incident-words.js';
+import { pluralize, offsetText, recoveryLabel, settingText, spanText, waitText } from './incident-text.js';
 import type { Incident, IncidentStep } from './incidents.js';
 import { classifyWait, componentKindOf, isFailure, type TimelineRow, type Wait } from './timeline.js';
 import { type TimeScale, timeScale } from './timeline-scale.js';

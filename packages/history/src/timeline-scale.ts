@@ -1,4 +1,4 @@
-import { spanText } from './incident-words.js';
+import { spanText } from './incident-text.js';
 import type { Incident } from './incidents.js';
 import type { Wait } from './timeline.js';
 

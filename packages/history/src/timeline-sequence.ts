@@ -8,7 +8,7 @@ import {
   settingText,
   spanText,
   waitText,
-} from './incident-words.js';
+} from './incident-text.js';
 import type { Incident, IncidentStep } from './incidents.js';
 import { componentKindOf, isFailure, recoveryRow, type TimelineRow } from './timeline.js';
 import { type LaneRow, layOutLanes, type Stroke } from './timeline-lanes.js';

@@ -1,5 +1,5 @@
 export { type Architecture, isArchitecture, launcherExecutable } from './executable.js';
-export { monitorFiles } from './files.js';
+export { monitorFiles } from './monitor-files.js';
 export { capabilityNames } from './linux.js';
 export { monitorPlan } from './monitor.js';
 export { defaultDevices } from './mounts.js';

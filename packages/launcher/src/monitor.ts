@@ -1,6 +1,6 @@
-import { closeFrom, fork, killOnParentExit, open, recordProcess, writeFile } from './calls.js';
+import { closeFrom, fork, killOnParentExit, open, recordProcess, writeFile } from './syscall-helpers.js';
 import type { Architecture } from './executable.js';
-import { monitorFiles } from './files.js';
+import { monitorFiles } from './monitor-files.js';
 import { AT, O, PR, SIG } from './linux.js';
 import { Plan, type Variable } from './plan.js';
 import { prepareStage, type Stage } from './stage.js';

@@ -7,7 +7,7 @@ import {
   pivotRoot,
   restrictMount,
   whenFolder,
-} from './calls.js';
+} from './syscall-helpers.js';
 import { AT, errno, MS, O } from './linux.js';
 import type { Plan } from './plan.js';
 import { type Mount, type Spec, UnsupportedFeatureError } from './spec.js';

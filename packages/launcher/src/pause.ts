@@ -11,7 +11,7 @@ import {
   recordProcess,
   sealExecutable,
   writeFile,
-} from './calls.js';
+} from './syscall-helpers.js';
 import type { Architecture } from './executable.js';
 import { MS, NEW, O, PR, SIG } from './linux.js';
 import { Plan } from './plan.js';

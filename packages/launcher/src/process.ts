@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { whenFolder } from './calls.js';
+import { whenFolder } from './syscall-helpers.js';
 import { AT, capabilityNames, PR } from './linux.js';
 import type { Plan, Variable } from './plan.js';
 import { compileProfile } from './seccomp.js';

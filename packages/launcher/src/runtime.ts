@@ -1,6 +1,6 @@
-import { detachMounts, fork, open, pipe, sealExecutable, writeFile } from './calls.js';
+import { detachMounts, fork, open, pipe, sealExecutable, writeFile } from './syscall-helpers.js';
 import type { Architecture } from './executable.js';
-import { monitorFiles } from './files.js';
+import { monitorFiles } from './monitor-files.js';
 import { MS, NEW, O, PR } from './linux.js';
 import { enterRootfs } from './mounts.js';
 import { Plan, type Variable } from './plan.js';

@@ -7,7 +7,7 @@ import {
   open,
   restrictMount,
   whenFolder,
-} from './calls.js';
+} from './syscall-helpers.js';
 import type { Architecture } from './executable.js';
 import { AT, MS, NEW, O, openFlags } from './linux.js';
 import { Plan, type Variable } from './plan.js';

@@ -1,5 +1,5 @@
-import { fork, killOnParentExit, open, pipe } from './calls.js';
-import { monitorFiles } from './files.js';
+import { fork, killOnParentExit, open, pipe } from './syscall-helpers.js';
+import { monitorFiles } from './monitor-files.js';
 import { AT, O } from './linux.js';
 import type { Plan, Value, Variable } from './plan.js';
 

@@ -2,7 +2,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import t from 'tap';
-import { fork, pipe } from '../src/calls.js';
+import { fork, pipe } from '../src/syscall-helpers.js';
 import { type Architecture, launcherExecutable, machineCode } from '../src/executable.js';
 import { Plan } from '../src/plan.js';
 

@@ -1,4 +1,4 @@
-export { allowed } from './allowed.js';
+export { allowed } from './evaluate.js';
 export type { Peer, Ports, Rule } from './compile.js';
 export type * from './contract.js';
 export { faultNames, filterTableName, packetFilterCondition, serviceTableName } from './packet-filter.js';

@@ -1,7 +1,7 @@
 import type { EndpointSlice, NetworkPolicy, Pod } from '@kubelab/api';
 import t from 'tap';
 import { allowed, ingressControllerAt, PolicyIndex } from '../src/index.js';
-import { labelSelector, namespaces, pods, makePolicy, verdictFor, selectNamespace, selectPod } from './world.js';
+import { labelSelector, namespaces, pods, makePolicy, verdictFor, selectNamespace, selectPod } from './fixtures.js';
 
 /**
  * Connections with their expected verdicts. "x/b -> y/a:80" is a TCP connection from pod b in namespace x to

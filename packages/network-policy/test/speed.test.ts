@@ -1,6 +1,6 @@
 import t from 'tap';
 import { allowed, PolicyIndex } from '../src/index.js';
-import { labelSelector, makePolicy, selectNamespace, selectPod } from './world.js';
+import { labelSelector, makePolicy, selectNamespace, selectPod } from './fixtures.js';
 
 t.test('evaluating all pairs of 1,000 pods against 200 policies takes under 15 s of CPU time', async (t) => {
   const namespaceNames = Array.from({ length: 20 }, (_, i) => `n${i}`);

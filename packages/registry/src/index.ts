@@ -1,5 +1,5 @@
 export type { RegistryFolders } from './access.js';
-export { recordProcessedBytes } from './buffer-collection.js';
+export { recordProcessedBytes } from './buffer-gc.js';
 export {
   type CacheEntries,
   type CacheSettings,
@@ -20,7 +20,7 @@ export { type ImageListing, type ImageManager, isImageProblem, manageImages } fr
 export { choosePlatform, isIndex } from './platform.js';
 export { type ProxySettings, proxySettings } from './proxy.js';
 export { type DownloadingImage, blobsOf, pullImage } from './pull.js';
-export { whyUnreachable } from './reach.js';
+export { whyUnreachable } from './reachability.js';
 export {
   familiarName,
   formatReference,

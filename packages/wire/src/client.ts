@@ -5,7 +5,7 @@ import {
   type NetworkErrorCode,
   type Timer,
 } from '@kubelab/world';
-import { currentValueOf, onChange } from './changing.js';
+import { currentValueOf, onChange } from './live-value.js';
 import { ClientSession, failPending, type PendingRequest, type PendingStream } from './client-session.js';
 import {
   type CallOptions,

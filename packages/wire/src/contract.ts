@@ -3,7 +3,7 @@
 
 import type { MessageCollector, MessageContent, Telemetry, Traceparent } from '@kubelab/telemetry';
 import type { Address, Identity, NetworkErrorCode, Page, TlsMaterial, World } from '@kubelab/world';
-import type { MaybeLive } from './changing.js';
+import type { MaybeLive } from './live-value.js';
 
 /**
  * A message has a small structured `head` (msgpack) and a raw `payload`, which is sent and received without

@@ -1,5 +1,5 @@
 export { ByteReader, BytesError, ByteWriter } from './bytes.js';
-export { LiveValue, currentValueOf, mapLiveValue, type MaybeLive, onChange, ResourceMap } from './changing.js';
+export { LiveValue, currentValueOf, mapLiveValue, type MaybeLive, onChange, ResourceMap } from './live-value.js';
 export { dialWire } from './client.js';
 export * from './contract.js';
 export { FailoverSteps } from './failover-steps.js';

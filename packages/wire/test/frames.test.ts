@@ -4,7 +4,7 @@ import { WireError } from '../src/contract.js';
 import { decodeFrames, type Frame, FrameBatch, ProtocolError, protocolVersion } from '../src/frame.js';
 import { type Message, noBytes } from '../src/index.js';
 import { limits } from '../src/limits.js';
-import { SimulatedHosts, fakeTls } from './two-hosts.js';
+import { SimulatedHosts, fakeTls } from './simulated-hosts.js';
 
 fc.configureGlobal({ seed: 1 });
 

@@ -1,6 +1,6 @@
 import t from 'tap';
 import { createLinks, type Message, type WireService } from '../src/index.js';
-import { SimulatedHosts } from './two-hosts.js';
+import { SimulatedHosts } from './simulated-hosts.js';
 
 const buildMessage = (head: unknown, bytes = 0): Message => ({ head, payload: new Uint8Array(bytes) });
 /** Returns each request as its response. */

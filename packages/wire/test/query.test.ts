@@ -1,6 +1,6 @@
 import t from 'tap';
 import { noBytes, type QueryWork, queryComponent, queryComponents, withQueryTimeout } from '../src/index.js';
-import { SimulatedHosts } from './two-hosts.js';
+import { SimulatedHosts } from './simulated-hosts.js';
 
 const emptyMessage = { head: {}, payload: noBytes };
 const sendRead: QueryWork<unknown> = async (client, callOptions) => (await client.request('read', emptyMessage, callOptions)).head;

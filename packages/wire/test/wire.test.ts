@@ -4,7 +4,7 @@
 import type { Network } from '@kubelab/world';
 import t from 'tap';
 import { limits, type Message, noBytes, WireError, type WireService, type WireStream } from '../src/index.js';
-import { SimulatedHosts } from './two-hosts.js';
+import { SimulatedHosts } from './simulated-hosts.js';
 
 const buildMessage = (head: unknown, payload = noBytes): Message => ({ head, payload });
 const echoService: WireService = { unary: { echo: (request) => request } };

@@ -1,4 +1,4 @@
-export { waitForAbort } from './aborted.js';
+export { waitForAbort } from './wait-for-abort.js';
 export { DamagedDocumentError, decodeDocument, encodeDocument, NewerFormatError } from './document.js';
 export { findProgramIn } from './find-program.js';
 export { truncateCloseReason, encodeHeaderValue, isHeaderSafe } from './header-value.js';

@@ -10,7 +10,7 @@ import type { HandlerDependencies } from './handler-dependencies.js';
 import { combineDocuments } from './openapi/documents.js';
 import type { ApiCall, ApiReply } from './request/contract.js';
 import type { Annotate } from './request/scope.js';
-import { TimeSlice } from './storage/pace.js';
+import { TimeSlice } from './storage/time-slice.js';
 
 /** Throws Forbidden (403) if the user may not use a path that belongs to no resource. */
 export function authorizePath(

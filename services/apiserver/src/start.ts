@@ -18,7 +18,7 @@ import { slowRequestRecorder } from './availability/slow-requests.js';
 import { CustomResources } from './crd/custom-resources.js';
 import { type ClusterDialer, createClusterDialer, openTarget } from './endpoints/cluster-dialer.js';
 import { createAboutPages } from './endpoints/monitoring/about.js';
-import { AccessMetrics } from './endpoints/monitoring/gate-metrics.js';
+import { AccessMetrics } from './endpoints/monitoring/access-metrics.js';
 import { createHealthChecks } from './endpoints/monitoring/health.js';
 import { ApiMetrics, meteredStore, registerScrapeTimeMetrics } from './endpoints/monitoring/metrics.js';
 import { MetricsApi } from './endpoints/monitoring/metrics-api.js';

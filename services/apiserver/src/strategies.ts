@@ -3,7 +3,7 @@ import { flowSchemaKind, priorityLevelKind } from './admission/kinds.js';
 import { apiServiceStrategy } from './aggregation/api-service-strategy.js';
 import { definitionStrategy } from './crd/definition-strategy.js';
 import { certificateStrategy } from './objects/strategies/certificate.js';
-import { pvcStrategy } from './objects/strategies/claim.js';
+import { pvcStrategy } from './objects/strategies/pvc.js';
 import { daemonSetStrategy } from './objects/strategies/daemon-set.js';
 import {
   claimTemplateStrategy,

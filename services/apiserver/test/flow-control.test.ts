@@ -1,7 +1,7 @@
 import type { FlowSchema, PriorityLevelConfiguration } from '@kubelab/api';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { holdSeatsUntilRead } from '../src/endpoints/held-streams.js';
+import { holdSeatsUntilRead } from '../src/endpoints/stream-release.js';
 import { Classifier } from '../src/flow/classify.js';
 import { rebalanceSeats, computeLimits } from '../src/flow/concurrency.js';
 import { PriorityLevel, type Release } from '../src/flow/priority-level.js';

@@ -23,7 +23,7 @@ import { ComponentCalls } from '../src/component-calls.js';
 import { ChaosEngine } from '../src/engine.js';
 import { type ProcessState, createSupervisorControl } from '../src/process-control.js';
 import { StateFile } from '../src/state-file.js';
-import { fakeLookups } from './site.js';
+import { fakeLookups } from './fake-lookups.js';
 import { createFakeSupervisor } from './supervisor.js';
 
 const port = 1;

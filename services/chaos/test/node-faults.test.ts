@@ -2,7 +2,7 @@ import { type NodeFacts, parseFault } from '@kubelab/chaos';
 import t from 'tap';
 import { resolveEffects, warningsOf } from '../src/effects.js';
 import { SimulatedCluster } from './cluster.js';
-import { fakeLookups } from './site.js';
+import { fakeLookups } from './fake-lookups.js';
 
 const instanceNames = ['apiserver-0', 'node-1', 'kube-proxy-1', 'node-2', 'kube-proxy-2'];
 const powerOffFault = { kind: 'powerOff', target: 'node-1' };

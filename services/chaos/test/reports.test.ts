@@ -8,7 +8,7 @@ import { buildFailoverReport } from '../src/report/failover-report.js';
 import { FailureLog } from '../src/report/failure-log.js';
 import { GapLog } from '../src/report/gap-log.js';
 import { OperationLog, classifyMissingWrites } from '../src/report/operation-log.js';
-import { findMajorityLeader, LeaderHistory } from '../src/report/raft-log.js';
+import { findMajorityLeader, LeaderHistory } from '../src/report/leader-history.js';
 import { ReadinessLog } from '../src/report/readiness-log.js';
 import { checkReport } from '../src/scenario/evaluate.js';
 

@@ -2,7 +2,7 @@ import type { FaultRecord, ScenarioEvent, VerdictReport, VerdictState } from '@k
 import { Client } from '@kubelab/client';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { LeaderHistory } from '../src/report/raft-log.js';
+import { LeaderHistory } from '../src/report/leader-history.js';
 import { parseScenario } from '../src/scenario/parse.js';
 import { ScenarioRun } from '../src/scenario/run.js';
 

@@ -1,4 +1,4 @@
-export { type ComponentClients, createComponentClients, isReadOnlyMethod } from './calls.js';
+export { type ComponentClients, createComponentClients, isReadOnlyMethod } from './component-clients.js';
 export { createLiveData, type LiveData } from './live/live.js';
 export { relay } from './live/relay.js';
 export type { SocketHandler } from './live/socket.adapter.js';

@@ -2,7 +2,7 @@ import { operatorsGroup } from '@kubelab/component';
 import type { Store } from '@kubelab/store';
 import { WireError } from '@kubelab/wire';
 import type { Identity, World } from '@kubelab/world';
-import { type ComponentClients, isReadOnlyMethod } from './calls.js';
+import { type ComponentClients, isReadOnlyMethod } from './component-clients.js';
 import { handleHistory, listTraces } from './history/history-service.js';
 import type { LiveData } from './live/live.js';
 import { collectTrace } from './live/trace.js';

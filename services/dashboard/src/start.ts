@@ -3,7 +3,7 @@ import { connectStore } from '@kubelab/store';
 import { parseInstanceName, portOf } from '@kubelab/topology';
 import { currentValueOf, mapLiveValue, type MaybeLive, serveWire } from '@kubelab/wire';
 import type { Address, Identity, World } from '@kubelab/world';
-import { createComponentClients } from './calls.js';
+import { createComponentClients } from './component-clients.js';
 import { createApiProxy } from './http/api-proxy.adapter.js';
 import { loadAssets } from './http/assets.js';
 import { serveWeb } from './http/web-server.adapter.js';

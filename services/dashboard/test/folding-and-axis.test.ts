@@ -1,6 +1,6 @@
 import t from 'tap';
-import { mergeActivity, collapseRepeats } from '../page/src/model/folding.js';
-import type { ActivityEntry } from '../page/src/model/happening.js';
+import { mergeActivity, collapseRepeats } from '../page/src/model/collapse-repeats.js';
+import type { ActivityEntry } from '../page/src/model/activity-entry.js';
 import { endOfFirstBurst, computeTicks } from '../page/src/model/trace-axis.js';
 
 t.test('the activity feed merges repeated changes and pins a recent failure above them', async (t) => {

@@ -1,5 +1,5 @@
 import t from 'tap';
-import { allowedCallTypes } from '../src/calls.js';
+import { allowedCallTypes } from '../src/component-clients.js';
 import { type RequestFacts, rejectionReason } from '../src/http/guard.js';
 
 const httpRequest: RequestFacts = {

@@ -6,7 +6,7 @@ import { parseInstanceName } from '@kubelab/topology';
 import t from 'tap';
 import { parseDirectives, parseChapter } from '../page/src/learn/model/chapter.js';
 import { findDiagramPart, splitAtPartNames } from '../page/src/learn/model/part-names.js';
-import { spareWorkerTimes } from '../page/src/model/spare-times.js';
+import { spareWorkerTimes } from '../page/src/model/spare-worker-times.js';
 
 const courseDir = new URL('../../../../docs/course/', import.meta.url);
 const readCourseFile = (file: string) => readFileSync(new URL(file, courseDir), 'utf8');

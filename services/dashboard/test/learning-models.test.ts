@@ -7,7 +7,7 @@ import { parseChapter, findSectionIndex } from '../page/src/learn/model/chapter.
 import { type LabRun, buildSlides, buildStepRows, applyLabEvent } from '../page/src/learn/model/lab-slides.js';
 import { stopwatchText } from '../page/src/model/format.js';
 import type { ShellEvent } from '../page/src/tab/contract.js';
-import { describeMessage } from '../page/src/workbench/model/message-words.js';
+import { describeMessage } from '../page/src/workbench/model/describe-message.js';
 import {
   applyCompletion,
   commandsMax,

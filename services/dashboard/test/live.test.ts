@@ -4,7 +4,7 @@ import { createLinks, serveWire, type WireContext } from '@kubelab/wire';
 import { createSimulation, type Simulation, type TlsMaterial } from '@kubelab/world';
 import t from 'tap';
 import { type Flow, FlowReader } from '../page/src/model/flows.js';
-import { createComponentClients } from '../src/calls.js';
+import { createComponentClients } from '../src/component-clients.js';
 import { createLiveData } from '../src/live/live.js';
 import { MessageFeed } from '../src/live/message-feed.js';
 import { Viewers } from '../src/live/viewers.js';

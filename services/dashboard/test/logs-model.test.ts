@@ -1,6 +1,6 @@
 import type { LogQuery, LogResponse } from '@kubelab/history/logs';
 import t from 'tap';
-import { applyViewChanges, toSearchPattern, logsLink, parseLogViewState, fromSearchPattern } from '../page/src/logs/model/address.js';
+import { applyViewChanges, toSearchPattern, logsLink, parseLogViewState, fromSearchPattern } from '../page/src/logs/model/view-state.js';
 import { periodOf, addToHistogram } from '../page/src/logs/model/counts.js';
 import { LogReader } from '../page/src/logs/model/log-reader.js';
 import { formatLogLine, LogRows } from '../page/src/logs/model/rows.js';

@@ -28,7 +28,7 @@ import {
   parseRow,
   splitWords,
 } from '../page/src/objects/model/table.js';
-import { buildDecisionMatrix } from '../page/src/objects/model/why-matrix.js';
+import { buildDecisionMatrix } from '../page/src/objects/model/decision-matrix.js';
 
 const buildResource = (name: string, kind: string, overrides: object = {}) => ({
   resource: name,

@@ -6,13 +6,13 @@ import { createLinks, serveWire } from '@kubelab/wire';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
 import type { ApiHealth } from '../page/src/model/api-health.js';
-import { ActivityLog } from '../page/src/model/happenings.js';
+import { ActivityLog } from '../page/src/model/activity-log.js';
 import { summarizeImpact } from '../page/src/model/impact-summary.js';
 import { addUnreportedMembers, quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { RequestSlots } from '../page/src/objects/model/request-slots.js';
 import { canPause, jobWorkload, progressOf } from '../page/src/objects/model/workloads.js';
-import { createComponentClients } from '../src/calls.js';
+import { createComponentClients } from '../src/component-clients.js';
 import { createLiveData } from '../src/live/live.js';
 
 const voters = ['a', 'b', 'c'];

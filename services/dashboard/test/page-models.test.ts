@@ -5,7 +5,7 @@ import type { RaftMemberStatus } from '@kubelab/telemetry/recording';
 import t from 'tap';
 import { findBrokenLinks } from '../page/src/live/topology/broken-links.js';
 import { faultChoices, buildFault } from '../page/src/model/fault-fields.js';
-import { messageGroupOf } from '../page/src/model/kinds.js';
+import { messageGroupOf } from '../page/src/model/message-groups.js';
 import { Playback } from '../page/src/model/playback.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { linkKey, Rates } from '../page/src/model/rates.js';

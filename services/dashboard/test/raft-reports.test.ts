@@ -3,7 +3,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createLinks, noBytes, serveWire, type WireContext } from '@kubelab/wire';
 import { createSimulation, type TlsMaterial } from '@kubelab/world';
 import t, { type Test } from 'tap';
-import { createComponentClients } from '../src/calls.js';
+import { createComponentClients } from '../src/component-clients.js';
 import { createLiveData } from '../src/live/live.js';
 import { MessageFeed } from '../src/live/message-feed.js';
 import { Viewers } from '../src/live/viewers.js';

@@ -8,12 +8,12 @@ import { type Address, createSimulation } from '@kubelab/world';
 import t from 'tap';
 import { buildCard } from '../page/src/model/cards.js';
 import { withExistingInstances } from '../page/src/model/fault-fields.js';
-import { ActivityLog } from '../page/src/model/happenings.js';
+import { ActivityLog } from '../page/src/model/activity-log.js';
 import { fitLayout } from '../page/src/model/layout.js';
 import { quorumAt, quorumText } from '../page/src/model/quorum.js';
 import { RaftHistory } from '../page/src/model/raft-history.js';
 import { foreignNodesOf, toNodeCard, describeNode } from '../page/src/objects/model/nodes.js';
-import { createComponentClients } from '../src/calls.js';
+import { createComponentClients } from '../src/component-clients.js';
 import { pollStatus } from '../src/live/status-polls.js';
 
 t.test('status polling tracks added and removed components; a new component shows as starting', async (t) => {

@@ -5,8 +5,8 @@ import type { Pod } from '@kubelab/api';
 import type { IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import t from 'tap';
 import { buildCard } from '../page/src/model/cards.js';
-import { ActivityLog, findRelatedIncident } from '../page/src/model/happenings.js';
-import { PodMoveTracker } from '../page/src/model/pod-places.js';
+import { ActivityLog, findRelatedIncident } from '../page/src/model/activity-log.js';
+import { PodMoveTracker } from '../page/src/model/pod-moves.js';
 import { diagnosePod } from '../page/src/objects/model/pod-findings.js';
 import { type PodCell, toPodCell } from '../page/src/objects/model/pods.js';
 

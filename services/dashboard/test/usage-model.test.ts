@@ -9,7 +9,7 @@ import {
   periodOf,
   toUsageQuery,
   shiftPeriod,
-} from '../page/src/usage/model/address.js';
+} from '../page/src/usage/model/view-state.js';
 import { buildCharts, isolatedPoints, buildMarks, valuesAt, valueText } from '../page/src/usage/model/charts.js';
 
 const parseState = (query: string) => parseUsageViewState(new URLSearchParams(query));

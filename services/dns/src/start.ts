@@ -18,7 +18,7 @@ import { parseNameservers } from './forward/resolv-conf.js';
 import { Publisher } from './publish/publisher.js';
 import { listenForQueries } from './server/listener.adapter.js';
 import { Responder } from './server/responder.js';
-import { objectsFromInformers } from './zone/informed.js';
+import { objectsFromInformers } from './zone/informer-objects.js';
 
 export interface DnsConfig extends ComponentConfig {
   readonly apiservers: MaybeLive<readonly Address[]>;

@@ -3,7 +3,7 @@ import { createTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import { initialClusterTokenDefault } from './server/bootstrap/new-cluster.js';
-import { restoreSnapshot } from './server/bootstrap/saved-snapshot.js';
+import { restoreSnapshot } from './server/bootstrap/restore-snapshot.js';
 
 /**
  * Like `etcdctl snapshot restore`: creates the data directory of one member of a new

@@ -2,7 +2,7 @@ import type { ChangeRecord } from '@kubelab/history/changes';
 import t from 'tap';
 import { blame } from '../src/diagnosis/blame.js';
 import { toEdits } from '../src/diagnosis/edits.js';
-import { formatFieldChanges } from '../src/diagnosis/words.js';
+import { formatFieldChanges } from '../src/diagnosis/formatting.js';
 import { createFakeEvidence } from './diagnosis-evidence.js';
 
 const webDeployment = { kind: 'Deployment', namespace: 'shop', name: 'web' };

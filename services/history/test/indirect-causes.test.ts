@@ -6,7 +6,7 @@ import { diagnose } from '../src/diagnosis/diagnose.js';
 import { diagnosePod } from '../src/diagnosis/pod.js';
 import { diagnoseTargetPort } from '../src/diagnosis/ports.js';
 import { diagnoseService } from '../src/diagnosis/service.js';
-import { formatFieldChanges } from '../src/diagnosis/words.js';
+import { formatFieldChanges } from '../src/diagnosis/formatting.js';
 import { detectOutage } from '../src/services/outage-rules.js';
 import { editsOf, createFakeEvidence, createEditQuery } from './diagnosis-evidence.js';
 

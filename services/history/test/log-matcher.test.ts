@@ -4,7 +4,7 @@ import { RE2JS } from 're2js';
 import t from 'tap';
 import { findTraceId, textAt } from '../src/logs/lines.js';
 import { compileMatcher } from '../src/logs/matcher.js';
-import { TimeSlicer } from '../src/logs/pace.js';
+import { TimeSlicer } from '../src/logs/time-slicer.js';
 
 const world = createRealWorld({ host: 'test' });
 const random = createSimulation({ seed: 1 }).world('test').random;

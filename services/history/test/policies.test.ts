@@ -4,7 +4,7 @@ import t from 'tap';
 import type { Finding } from '../src/diagnosis/contract.js';
 import { toEdits } from '../src/diagnosis/edits.js';
 import { diagnosePolicies } from '../src/diagnosis/policies.js';
-import { formatFieldChanges } from '../src/diagnosis/words.js';
+import { formatFieldChanges } from '../src/diagnosis/formatting.js';
 import { createFakeEvidence } from './diagnosis-evidence.js';
 
 type Labels = Record<string, string>;

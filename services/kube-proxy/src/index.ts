@@ -1,6 +1,6 @@
 export { type EndpointConfig, type Forward, parseForward, startEndpoint } from './endpoint.js';
 export { PodFaults } from './faults/pod-faults.js';
-export { publishedAddress } from './load-balancer/notice.js';
+export { publishedAddress } from './load-balancer/published-annotation.js';
 export { NodeServices, type NodeServicesOptions } from './nftables/node-services.js';
 export { sampleServiceRules } from './nftables/sample-rules.js';
 export { type TableChange, diffTables } from './nftables/table-change.js';

@@ -17,7 +17,7 @@ import { hasPodNetworks, NodePolicies } from './policy/node-policies.js';
 import { DataPlane, type DataPlaneOptions, type ServicePlane } from './proxy/data-plane.js';
 import { ProxySpans } from './proxy-spans.js';
 import { healthChecks } from './rules/health-checks.js';
-import { hasHints, hasLocalTrafficPolicy, externalIpFilter, topologyOf } from './rules/places.js';
+import { hasHints, hasLocalTrafficPolicy, externalIpFilter, topologyOf } from './rules/topology.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from './rules/rules.js';
 import { ServiceFeed } from './service-feed.js';
 

@@ -8,7 +8,7 @@ import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
 import { buildBalancerListeners, selectTargetNodes } from '../src/load-balancer/listeners.js';
 import { NodeHealth } from '../src/load-balancer/node-health.js';
-import { publishStatusOf, publishedAddress, publishedAnnotation } from '../src/load-balancer/notice.js';
+import { publishStatusOf, publishedAddress, publishedAnnotation } from '../src/load-balancer/published-annotation.js';
 import { parsePublishedPorts } from '../src/load-balancer/published-ports.js';
 import { hostCidrs } from '../src/node-hosts.js';
 import { Balancer } from '../src/proxy/balancer.js';

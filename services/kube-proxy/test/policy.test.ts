@@ -8,7 +8,7 @@ import { PolicyIndex } from '@kubelab/network-policy';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import t from 'tap';
-import { evaluatePolicies } from '../src/policy/permits.js';
+import { evaluatePolicies } from '../src/policy/policy-check.js';
 import { SocketOwners } from '../src/policy/socket-owners.adapter.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 

@@ -12,7 +12,7 @@ import { silentTelemetry } from '@kubelab/telemetry';
 import { createRealWorld } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Link } from '../src/proxy/link.js';
-import { StallPropagator } from '../src/proxy/silence-mirror.adapter.js';
+import { StallPropagator } from '../src/proxy/stall-propagator.adapter.js';
 import { TcpProxy } from '../src/proxy/tcp-proxy.adapter.js';
 
 interface Result {

@@ -42,7 +42,7 @@ shim_forward() {
 trap shim_forward TERM
 trap 'shim_signal=yes; exec 9>&-' USR1
 
-# By this record (src/runtime/recorded.ts), a restarted kubelet finds a container that the previous one did
+# By this record (src/runtime/recorded-process.ts), a restarted kubelet finds a container that the previous one did
 # not record.
 if [ -r /proc/self/stat ]; then
   IFS= read -r shim_stat </proc/self/stat

@@ -3,7 +3,7 @@ import { FlagError, runComponent } from '@kubelab/component';
 import { proxySettings, registryFolders } from '@kubelab/registry';
 import { ociRuntimeNames, runtimeNames } from '@kubelab/topology';
 import { messageOf } from '@kubelab/world/helpers';
-import { closeInheritedDescriptors } from './machine/inherited.adapter.js';
+import { closeInheritedDescriptors } from './machine/inherited-descriptors.adapter.js';
 import { parseThresholds } from './node/eviction.js';
 import { imageGcDefaults } from './node/image-gc.js';
 import { nodeFlags, readNodeFlags } from './node/node-flags.js';

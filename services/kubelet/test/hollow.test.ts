@@ -11,7 +11,7 @@ import { HollowNodes, hollowNodeSpecs } from '../src/hollow/hollow-nodes.js';
 import { HollowPods } from '../src/hollow/hollow-pods.js';
 import { podRulesConfigMap } from '../src/hollow/rule-source.js';
 import { Backoff } from '../src/pod/containers/backoff.js';
-import { lifecycleOf } from '../src/runtime/hollow/life.js';
+import { lifecycleOf } from '../src/runtime/hollow/lifecycle.js';
 import { TimingWheel } from '../src/runtime/hollow/timing-wheel.js';
 import { PodApi } from './pod-api.js';
 

@@ -2,7 +2,7 @@ import type { Pod } from '@kubelab/api';
 import { silentTelemetry } from '@kubelab/telemetry';
 import { createSimulation } from '@kubelab/world';
 import t from 'tap';
-import { diskUse } from '../src/machine/disk-use.adapter.js';
+import { diskUse } from '../src/machine/disk-usage.adapter.js';
 import {
   LocalStorageManager,
   type LocalStorageUsage,

@@ -2,7 +2,7 @@ import t from 'tap';
 import { readCgroupPressure } from '../src/runtime/namespace/cgroups/cgroup-details.js';
 import { parseStat } from '../src/runtime/process/proc.adapter.js';
 import { processUsageOf } from '../src/runtime/process/stats.js';
-import { formatKubeletMetrics, formatResourceMetrics, buildStatsSummary } from '../src/stats/pages.js';
+import { formatKubeletMetrics, formatResourceMetrics, buildStatsSummary } from '../src/stats/endpoints.js';
 import { type StatsSnapshot, toUsageReport } from '../src/stats/snapshot.js';
 import { eventually, freshDirectory, mainContainerStatus, PodApi, shellPod, startKubelet } from './cluster.js';
 

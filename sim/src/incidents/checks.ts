@@ -5,7 +5,7 @@ import type { Interval } from '@kubelab/history/availability';
 import type { Incident, IncidentStep, IncidentSummary } from '@kubelab/history/incidents';
 import { violatedInvariants } from '@kubelab/history/invariants';
 import type { Period, ServiceCaller } from './clients.js';
-import type { ObservedEvent } from './scene.js';
+import type { ObservedEvent } from './incident-cluster.js';
 import type { Fault } from './schedule.js';
 
 const toleranceMs = 500;

@@ -5,7 +5,7 @@ import type { HistoryBug } from '../planted/bugs.js';
 import { importWithBug } from '../planted/load.adapter.js';
 import type { GroundTruth } from './checks.js';
 import { podPort, ServiceCaller, SteadyWriter } from './clients.js';
-import { IncidentCluster } from './scene.js';
+import { IncidentCluster } from './incident-cluster.js';
 import type { Fault, PlannedFault } from './schedule.js';
 
 /**

@@ -1,5 +1,5 @@
 export { prepareContainerPki, renewContainerCertificate, wildcardAddress } from './certificates.js';
-export { createContainerDriver, storeChange } from './container-machinery.js';
+export { createContainerDriver, storeChange } from './container-driver.js';
 export { startContainerSupervisor } from './container-supervisor.js';
 export {
   asInitialInstances,
@@ -12,9 +12,9 @@ export {
   topologyOfFile,
   serializeTopology,
 } from './file-topology.js';
-export { distributeKeys } from './hand-out.js';
+export { distributeKeys } from './key-volumes.js';
 export { copyKeys, identityFiles } from './identities.js';
-export { hasAddressChanged } from './moved.adapter.js';
+export { hasAddressChanged } from './address-check.adapter.js';
 export { prometheusJobs, type TargetGroup, targetsByJob } from './prometheus-targets.js';
 export { chooseInstances, fileTopologyPath, isReconfigured } from './set-up-topology.js';
 export {

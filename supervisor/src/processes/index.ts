@@ -1,4 +1,4 @@
-export { unblockRanges } from './closed-ranges.js';
+export { unblockRanges } from './blocked-ranges.js';
 export { ManagedProcess } from './managed-process.js';
 export {
   allocatorOverrides,

@@ -8,7 +8,7 @@ import { apiUrl } from '../cluster/topology.js';
 import type { ClusterStatus, ControlAction } from '../control/contract.js';
 import { startReconfigurer } from '../reconfigure/reconfigurer.js';
 import { createSupervisorService } from '../service/service.js';
-import { blockRanges, unblockRanges } from './closed-ranges.js';
+import { blockRanges, unblockRanges } from './blocked-ranges.js';
 import type { ManagedProcess, ProcessHost } from './managed-process.js';
 import { createProber, type Prober, statusFromNotification } from './prober.js';
 import { Processes, stopGraceMs } from './processes.js';

@@ -1,4 +1,4 @@
-export { labelsAndTaintsPatch } from './given-labels.js';
+export { labelsAndTaintsPatch } from './managed-labels.js';
 export { connectMembers, type MembershipClient } from './members.js';
 export { type Reconfigurer, startReconfigurer } from './reconfigurer.js';
 export {

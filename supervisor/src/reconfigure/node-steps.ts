@@ -13,7 +13,7 @@ import {
 } from '@kubelab/api';
 import { type Client, isNotFound, keyOf } from '@kubelab/client';
 import { ignoreNotFound, withApiClient } from '../control/api-client.js';
-import { labelsAndTaintsPatch } from './given-labels.js';
+import { labelsAndTaintsPatch } from './managed-labels.js';
 import type { Step, StepDependencies } from './step.js';
 
 const namesShownMax = 5;

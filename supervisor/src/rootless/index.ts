@@ -1,5 +1,5 @@
 export { bundledUnsharePath, systemPath } from './contract.js';
-export { podsCgroupRoot, removeStaleCgroup } from './control-groups.adapter.js';
+export { podsCgroupRoot, removeStaleCgroup } from './cgroups.adapter.js';
 export { spawnInNamespaces } from './enter.adapter.js';
 export { findIdMappings, currentUser } from './ids.adapter.js';
 export { startRootlessCluster } from './outside.js';
@@ -7,4 +7,4 @@ export { publishedAddresses } from './published-services.js';
 export { removeImageFiles, removeContainerFiles } from './remove.js';
 export { probeSystemdScope } from './scope.adapter.js';
 export { readLastOutputLine, startInNamespaces } from './start-in-namespaces.js';
-export { startOutboundNetwork } from './way-out.adapter.js';
+export { startOutboundNetwork } from './outbound-network.adapter.js';

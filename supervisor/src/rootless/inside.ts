@@ -10,7 +10,7 @@ import { startSupervisor } from '../processes/supervisor.js';
 import { channelToParent } from './channel.adapter.js';
 import { ComponentPorts } from './component-ports.js';
 import { egressSocketOf, type PublishedAddress } from './contract.js';
-import { podsCgroupRoot } from './control-groups.adapter.js';
+import { podsCgroupRoot } from './cgroups.adapter.js';
 import { forwardHostSocket } from './gateway.adapter.js';
 import { readPidNamespace } from './pids.adapter.js';
 import { ServicePublisher } from './publisher.js';

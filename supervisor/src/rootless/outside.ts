@@ -13,7 +13,7 @@ import { serveEgress } from './egress.adapter.js';
 import { findIdMappings } from './ids.adapter.js';
 import { publishPortsFor } from './outside.adapter.js';
 import { readLastOutputLine, startInNamespaces } from './start-in-namespaces.js';
-import { startOutboundNetwork } from './way-out.adapter.js';
+import { startOutboundNetwork } from './outbound-network.adapter.js';
 
 /**
  * The process inside the namespaces is killed if it has not exited after this time. The supervisor gives its

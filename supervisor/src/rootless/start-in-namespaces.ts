@@ -1,7 +1,7 @@
 import type { Placement } from '../cluster/placement.js';
 import type { SupervisorHost } from '../control/host.js';
 import { allocatorSettings, supervisorFlags } from '../processes/process-settings.js';
-import { assignCgroup } from './control-groups.adapter.js';
+import { assignCgroup } from './cgroups.adapter.js';
 import { spawnInNamespaces } from './enter.adapter.js';
 import { findIdMappings, currentUser } from './ids.adapter.js';
 import { probeSystemdScope } from './scope.adapter.js';

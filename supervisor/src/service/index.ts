@@ -3,7 +3,7 @@ export {
   restoreMethod,
   restoreVersionMethod,
   withoutPendingJoins,
-} from './backup-methods.js';
+} from './restore-methods.js';
 export { createLockHandler, lockMethod } from './command-lock.js';
 export { createReconfigureHandlers } from './reconfigure-methods.js';
 export { createControlHandler } from './service.js';

@@ -13,7 +13,7 @@ import {
   supervisorMethods,
 } from '../control/contract.js';
 import { resolveTargets } from '../control/targets.js';
-import { createRestoreHandlers } from './backup-methods.js';
+import { createRestoreHandlers } from './restore-methods.js';
 import { createLockHandler, lockMethod } from './command-lock.js';
 import { createReconfigureHandlers } from './reconfigure-methods.js';
 

@@ -13,7 +13,7 @@ import { createHostTelemetry } from './process-dependencies.js';
 import { type ProcessEnvironment, SimulatedProcess } from './simulated-process.js';
 import { StoreMirror } from './store-mirror.js';
 import { serveSupervisor } from './supervisor.js';
-import { DashboardNetwork } from './viewing-network.js';
+import { DashboardNetwork } from './dashboard-network.js';
 
 export const userHost = 'kubectl';
 

@@ -16,7 +16,7 @@ import {
 import type { ComponentKind } from '@kubelab/topology';
 import type { World } from '@kubelab/world';
 import type { SimulatedPods } from '../pods/index.js';
-import { withLabFiles } from './material.js';
+import { withLabFiles } from './lab-files.js';
 import type { StoreMirror } from './store-mirror.js';
 import { createWebhookCaller } from './webhooks.js';
 

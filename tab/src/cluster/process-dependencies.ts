@@ -4,7 +4,7 @@ import { createTelemetry, type MessageListener, type Telemetry } from '@kubelab/
 import { descriptionOf } from '@kubelab/topology';
 import { createLinks, type WireService } from '@kubelab/wire';
 import { realTimers, type World } from '@kubelab/world';
-import { dashboardName } from './viewing-network.js';
+import { dashboardName } from './dashboard-network.js';
 
 const feedMethod = 'debug.messages';
 const feedBatchMs = 100;

@@ -8,7 +8,7 @@ import type { Simulation, Timer, World } from '@kubelab/world';
 import { messageOf } from '@kubelab/world/helpers';
 import type { ComponentDefinition } from './components.js';
 import { createProcessDependencies } from './process-dependencies.js';
-import type { DashboardNetwork } from './viewing-network.js';
+import type { DashboardNetwork } from './dashboard-network.js';
 
 const stopGraceMs = 4_000;
 /** A failing process has this long to send its last log lines. */

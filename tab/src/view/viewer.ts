@@ -9,7 +9,7 @@ import { createLinks, WireError } from '@kubelab/wire';
 import { DiskError, realClock, type Timers, type World } from '@kubelab/world';
 import type { Cluster } from '../cluster/cluster.js';
 import { apiserverSettings } from '../cluster/components.js';
-import { dashboardName } from '../cluster/viewing-network.js';
+import { dashboardName } from '../cluster/dashboard-network.js';
 
 /** The read-only part of the dashboard's server. It runs outside of the simulation, with real timers. */
 export interface Viewer {

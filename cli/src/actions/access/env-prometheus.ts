@@ -2,7 +2,7 @@ import { machineAddress, topologyOf } from '@kubelab/supervisor/cluster';
 import { targetsByJob } from '@kubelab/supervisor/containers';
 import { UsageError } from '@kubelab/terminal';
 import { requireCluster } from '../../cluster/running-cluster.js';
-import { locationOnHost } from '../../features/access/machine-paths.js';
+import { locationOnHost } from '../../features/access/host-paths.js';
 import { formatPrometheusConfig } from '../../features/compose/prometheus-config.js';
 import type { CommandHost } from '../../host/command-host.js';
 

@@ -1,7 +1,7 @@
 import { addressText, type ClusterOptions, machineAddress, topologyOf } from '@kubelab/supervisor/cluster';
 import { instancesOf } from '@kubelab/topology';
 import { requireCluster } from '../../cluster/running-cluster.js';
-import { shellPathOnHost } from '../../features/access/machine-paths.js';
+import { shellPathOnHost } from '../../features/access/host-paths.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /** Prints shell exports for `eval "$(kubelab env)"`. The values are for the host, not for a container. */

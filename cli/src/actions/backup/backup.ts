@@ -4,7 +4,7 @@ import { UsageError } from '@kubelab/terminal';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { requireCluster, requireRunning } from '../../cluster/running-cluster.js';
 import { writeArchive } from '../../features/backup/archive.js';
-import { ComponentCaller } from '../../features/backup/calls.js';
+import { ComponentCaller } from '../../features/backup/component-caller.js';
 import { writeAtomically } from '../../features/backup/files.adapter.js';
 import {
   type BackupSource,

@@ -13,11 +13,11 @@ import {
   writeAtomically,
 } from '../../features/backup/files.adapter.js';
 import { type Backup, describeBackup, loadBackup, planRestore } from '../../features/backup/plan.js';
-import { RunningClusterDriver } from '../../features/backup/running-site.js';
+import { RunningClusterDriver } from '../../features/backup/running-cluster-driver.js';
 import { resolveBackupPath } from '../../features/backup/sources.js';
-import { runRestore } from '../../features/backup/steps.js';
-import { createStoppedDriver } from '../../features/backup/stopped-site.js';
-import { pendingBackupPaths } from '../../features/backup/waiting.js';
+import { runRestore } from '../../features/backup/run-restore.js';
+import { createStoppedDriver } from '../../features/backup/stopped-cluster-driver.js';
+import { pendingBackupPaths } from '../../features/backup/pending-backup.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { withInterruptSignal } from '../../host/signals.adapter.js';
 

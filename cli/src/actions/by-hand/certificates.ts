@@ -9,9 +9,9 @@ import {
 import { columns, UsageError } from '@kubelab/terminal';
 import { subnetClaimAddress } from '@kubelab/topology';
 import { DiskError } from '@kubelab/world';
-import { changeCluster, readByHandCluster } from '../../features/by-hand/folder.js';
+import { changeCluster, readByHandCluster } from '../../features/by-hand/data-directory.js';
 import { findTakenPort } from '../../features/by-hand/observe.js';
-import { withAllComponents, emptyCluster, possibleInstances, shortPath } from '../../features/by-hand/plan.js';
+import { withAllComponents, emptyCluster, possibleInstances, shortPath } from '../../features/by-hand/layout.js';
 import { chooseNewClusterPort } from '../../features/lifecycle/named-clusters.js';
 import { isPortInUse } from '../../features/machine/port.adapter.js';
 import { requireUsableOptions } from '../../features/machine/preflight.js';

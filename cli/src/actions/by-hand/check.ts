@@ -1,8 +1,8 @@
 import { columns, styled } from '@kubelab/terminal';
 import type { ComponentFacts } from '../../features/by-hand/contract.js';
-import { requireByHandCluster } from '../../features/by-hand/folder.js';
+import { requireByHandCluster } from '../../features/by-hand/data-directory.js';
 import { observeCluster } from '../../features/by-hand/observe.js';
-import { firstNode } from '../../features/by-hand/plan.js';
+import { firstNode } from '../../features/by-hand/layout.js';
 import { findProblems } from '../../features/by-hand/problems.js';
 import { findTutorialProgress } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';

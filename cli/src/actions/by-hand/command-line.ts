@@ -2,7 +2,7 @@
 
 import { shellQuote, styled, type Terminal } from '@kubelab/terminal';
 import { type Instance, programPathOf } from '@kubelab/topology';
-import { type Flag, formatFlag } from '../../features/by-hand/plan.js';
+import { type Flag, formatFlag } from '../../features/by-hand/layout.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 const helpTimeoutMs = 60_000;

@@ -1,7 +1,7 @@
 import { formatLogLine } from '@kubelab/telemetry';
 import { UsageError } from '@kubelab/terminal';
-import { readLines, logPaths, requireByHandCluster } from '../../features/by-hand/folder.js';
-import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/plan.js';
+import { readLines, logPaths, requireByHandCluster } from '../../features/by-hand/data-directory.js';
+import { firstNode, manifestPath, requireInstance, shortPath } from '../../features/by-hand/layout.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 /**

@@ -8,9 +8,9 @@ import {
 import { UsageError } from '@kubelab/terminal';
 import type { Instance } from '@kubelab/topology';
 import { WireError } from '@kubelab/wire';
-import { changeCluster } from '../../features/by-hand/folder.js';
+import { changeCluster } from '../../features/by-hand/data-directory.js';
 import { loadAdminTls, observeMachine, requireRunningKind } from '../../features/by-hand/observe.js';
-import { isAdded, requireInstance, withInstance } from '../../features/by-hand/plan.js';
+import { isAdded, requireInstance, withInstance } from '../../features/by-hand/layout.js';
 import { factsOf } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';

@@ -3,7 +3,7 @@ import { environmentOf } from '@kubelab/supervisor/processes';
 import { styled, UsageError } from '@kubelab/terminal';
 import { type Instance, programPathOf } from '@kubelab/topology';
 import type { ClusterFacts } from '../../features/by-hand/contract.js';
-import { changeCluster, readLines, logPaths, requireByHandCluster } from '../../features/by-hand/folder.js';
+import { changeCluster, readLines, logPaths, requireByHandCluster } from '../../features/by-hand/data-directory.js';
 import { observeMachine, queryInstance } from '../../features/by-hand/observe.js';
 import {
   type Flag,
@@ -13,7 +13,7 @@ import {
   requireInstance,
   shortPath,
   withInstance,
-} from '../../features/by-hand/plan.js';
+} from '../../features/by-hand/layout.js';
 import { factsOf, findQuorumProblem, findStartProblem } from '../../features/by-hand/problems.js';
 import { startCommand } from '../../features/by-hand/steps.js';
 import type { CommandHost } from '../../host/command-host.js';

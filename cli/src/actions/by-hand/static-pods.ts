@@ -3,7 +3,7 @@ import { readableYaml } from '@kubelab/api/readable-yaml';
 import type { ClusterOptions } from '@kubelab/supervisor/cluster';
 import { styled, UsageError } from '@kubelab/terminal';
 import { flagsOf, type Instance } from '@kubelab/topology';
-import { requireByHandCluster } from '../../features/by-hand/folder.js';
+import { requireByHandCluster } from '../../features/by-hand/data-directory.js';
 import { observeMachine } from '../../features/by-hand/observe.js';
 import {
   addedInstances,
@@ -15,7 +15,7 @@ import {
   manifestPath,
   requireInstance,
   shortPath,
-} from '../../features/by-hand/plan.js';
+} from '../../features/by-hand/layout.js';
 import { factsOf, findStaticPodProblem } from '../../features/by-hand/problems.js';
 import { stopComponents } from '../../features/by-hand/stop.js';
 import type { CommandHost } from '../../host/command-host.js';

@@ -21,7 +21,7 @@ import {
   wildcardAddress,
 } from '@kubelab/supervisor/containers';
 import { lockCluster } from '../../cluster/cluster-lock.js';
-import { pendingWorkPath } from '../../features/compose/docker-note.js';
+import { pendingWorkPath } from '../../features/compose/pending-docker-work.js';
 import { writeRuntimeFile } from '../../features/compose/runtime-file.js';
 import { type ContainerOptions, lacksHistory, writeHostFiles } from '../../features/compose/set-up-files.js';
 import { requireUsableAuditVariable, requireUsableVariables } from '../../features/settings/tuning.js';

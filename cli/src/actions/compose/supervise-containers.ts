@@ -18,12 +18,12 @@ import {
 import { type ClusterStatus, describeOverload } from '@kubelab/supervisor/control';
 import { type Reconfigurer, startReconfigurer } from '@kubelab/supervisor/reconfigure';
 import { requireCluster } from '../../cluster/running-cluster.js';
-import { shellPathOnHost } from '../../features/access/machine-paths.js';
+import { shellPathOnHost } from '../../features/access/host-paths.js';
 import { joiningServices } from '../../features/compose/docker-plan.js';
 import { remediesOf } from '../../features/lifecycle/remedies.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { commonSuggestions, printWelcome, type SuggestedCommand } from '../lifecycle/welcome.js';
-import { printIncidentUpdates } from './incident-news.js';
+import { printIncidentUpdates } from './incident-updates.js';
 
 /** How often the supervisor prints the components that are not ready yet. */
 const reportIntervalMs = 45_000;

@@ -12,7 +12,7 @@ import {
   prepare,
   waitForSignature,
 } from '../../features/join/prepare.js';
-import { type JoinNetwork, networkCommands } from '../../features/join/site.js';
+import { type JoinNetwork, networkCommands } from '../../features/join/join-network.js';
 import type { CommandHost } from '../../host/command-host.js';
 
 export interface JoinOptions {

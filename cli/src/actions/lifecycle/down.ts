@@ -14,7 +14,7 @@ import { lockCluster } from '../../cluster/cluster-lock.js';
 import { withCommandLock } from '../../cluster/command-lock.js';
 import { stateDirectory } from '../../cluster/data-directory.js';
 import { findRunningComposeCluster } from '../../cluster/running-cluster.js';
-import { unmergeKubeconfig } from '../../features/kubeconfig/merged.js';
+import { unmergeKubeconfig } from '../../features/kubeconfig/user-kubeconfig.js';
 import { withOverloadNotice } from '../../features/lifecycle/overload-notice.js';
 import {
   listNonComposePaths,

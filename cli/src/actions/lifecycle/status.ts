@@ -3,7 +3,7 @@ import { adaptQuotedCommands } from '../../cluster/data-directory.js';
 import { formatEmptyServices } from '../../cluster/empty-services.js';
 import { clusterOf } from '../../cluster/running-cluster.js';
 import { fetchClusterStatus } from '../../features/compose/cluster-status.js';
-import { hasPendingWork } from '../../features/compose/docker-note.js';
+import { hasPendingWork } from '../../features/compose/pending-docker-work.js';
 import { assessHealth, probeApi } from '../../features/lifecycle/health.js';
 import { remediesOf } from '../../features/lifecycle/remedies.js';
 import type { CommandHost } from '../../host/command-host.js';

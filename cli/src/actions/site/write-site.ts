@@ -7,7 +7,7 @@ import { type CustomFolders, readSiteFiles } from '../../features/site/site-file
 import type { CommandHost } from '../../host/command-host.js';
 import { copyOwnership } from '../../host/owner.adapter.js';
 import { deferSignals } from '../../host/signals.adapter.js';
-import { testCustomMaterial } from './play.js';
+import { testCustomMaterial } from './test-custom-material.js';
 
 const workerFolder = 'tab/dist/worker';
 const licensesFile = 'THIRD_PARTY_LICENSES.txt';

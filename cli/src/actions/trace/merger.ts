@@ -2,7 +2,7 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import { ConnectionJoiner } from '@kubelab/telemetry/connections';
 import { connectionMatches, unrecordedConnectionsHint } from '../../features/trace/connection-filter.js';
 import { matchesFilter, type TraceFilter } from '../../features/trace/message-filter.js';
-import { SeenMessageKinds } from '../../features/trace/passing-messages.js';
+import { SeenMessageKinds } from '../../features/trace/seen-message-kinds.js';
 import { isTraffic } from '../../features/trace/pod-traffic.js';
 import { RoutineMessages, routineDescription } from '../../features/trace/routine-messages.js';
 import type { CommandHost } from '../../host/command-host.js';

@@ -11,11 +11,11 @@ import {
   waitUntilServing,
 } from '../../features/trace/apply-objects.js';
 import { type CollectedSpans, collectSpans } from '../../features/trace/collect-spans.js';
-import { causalPathTo, findLastEffect } from '../../features/trace/trace-way.js';
+import { causalPathTo, findLastEffect } from '../../features/trace/causal-path.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { readManifestFile } from '../../host/manifest-file.js';
 import { formatSpanTree } from './trace-spans.js';
-import { formatCausalPath } from './way-lines.js';
+import { formatCausalPath } from './causal-path-lines.js';
 
 /**
  * The wait before spans are collected, because some spans end after all objects are ready: the last watch

@@ -12,11 +12,11 @@ import {
   traceIdsOf,
   tracesMax,
 } from '../../features/trace/object-timeline.js';
-import { causalPathTo } from '../../features/trace/trace-way.js';
+import { causalPathTo } from '../../features/trace/causal-path.js';
 import type { CommandHost } from '../../host/command-host.js';
 import { formatObjectHistory } from './history-lines.js';
 import { formatSpanTree } from './trace-spans.js';
-import { formatCausalPath } from './way-lines.js';
+import { formatCausalPath } from './causal-path-lines.js';
 
 /**
  * Implements `kubelab trace KIND/NAME`. Prints an object's history: each known revision with its changes, its

@@ -1,7 +1,7 @@
 import { buildTraceTree, type SpanRecord, type TraceNode } from '@kubelab/telemetry';
 import { styled, type Terminal } from '@kubelab/terminal';
 import type { CollectedSpans } from '../../features/trace/collect-spans.js';
-import { spanSubject } from '../../features/trace/trace-way.js';
+import { spanSubject } from '../../features/trace/causal-path.js';
 import { formatComponentName } from '../component-text.js';
 
 /** Limit of printed lines of a tree. `-o json` has no limit. */

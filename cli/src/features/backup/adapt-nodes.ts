@@ -3,7 +3,7 @@ import { labelsAndTaintsPatch } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { parseInstanceName } from '@kubelab/topology';
 import { counted } from '../../host/words.js';
-import { archivePathOf, nodeRequirements } from './claims.js';
+import { archivePathOf, nodeRequirements } from './persistent-volumes.js';
 import { type BackupKeys, editObjects } from './stored-objects.js';
 import type { RestoreTarget } from './target.js';
 

@@ -5,8 +5,8 @@ import { withInterruptSignal, deferSignals } from '../../host/signals.adapter.js
 import { storedMinorVersion } from './adapt.js';
 import { openFile } from './files.adapter.js';
 import { describeBackup, loadBackup, type PlanOptions, planRestore } from './plan.js';
-import { runRestore } from './steps.js';
-import { createStoppedDriver } from './stopped-site.js';
+import { runRestore } from './run-restore.js';
+import { createStoppedDriver } from './stopped-cluster-driver.js';
 
 /**
  * Called by `kubelab up`: restores a backup that `kubelab restore` staged in the data directory before the

@@ -8,8 +8,8 @@ import { instanceNames } from '@kubelab/supervisor/reconfigure';
 import { UsageError } from '@kubelab/terminal';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
-import { CallFailed, type ComponentCaller } from './calls.js';
-import { parseStoredObject, volumesPrefix } from './claims.js';
+import { CallFailed, type ComponentCaller } from './component-caller.js';
+import { parseStoredObject, volumesPrefix } from './persistent-volumes.js';
 
 /** How long to wait for an etcd leader, in case an election is in progress. */
 const leaderTimeoutMs = 8_000;

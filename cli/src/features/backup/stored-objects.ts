@@ -1,5 +1,5 @@
 import type { KubeObject } from '@kubelab/api';
-import { parseStoredObject } from './claims.js';
+import { parseStoredObject } from './persistent-volumes.js';
 
 /**
  * The etcd keys and values in a backup, which a restore edits to fit the target cluster.

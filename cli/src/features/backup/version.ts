@@ -3,7 +3,7 @@ import { type ClusterOptions, clusterPaths, readCluster, writeCluster } from '@k
 import { UsageError } from '@kubelab/terminal';
 import type { KubernetesVersion, World } from '@kubelab/world';
 import { copyOwnership } from '../../host/owner.adapter.js';
-import { hostComposeMountPath } from '../compose/docker-note.js';
+import { hostComposeMountPath } from '../compose/pending-docker-work.js';
 import { versionVariable } from '../settings/version-choice.js';
 import { isFromOtherCluster, storedMinorVersion } from './adapt.js';
 import type { BackupKeys } from './stored-objects.js';

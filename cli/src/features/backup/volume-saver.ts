@@ -2,8 +2,8 @@ import { isLocallyProvisioned, type PersistentVolume } from '@kubelab/api';
 import { UsageError } from '@kubelab/terminal';
 import type { Message } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
-import { archivePathOf, volumeNodeOf } from './claims.js';
-import { BoundedLines } from './lines.js';
+import { archivePathOf, volumeNodeOf } from './persistent-volumes.js';
+import { BoundedLines } from './bounded-lines.js';
 
 export interface VolumeSource {
   readonly nodes: readonly string[];

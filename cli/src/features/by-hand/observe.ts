@@ -20,9 +20,9 @@ import { isRecord } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 import { findCertificateDefect } from './certificate-defect.js';
 import type { ComponentFacts, ClusterFacts, ReportedStatus } from './contract.js';
-import { readLines, logPaths, requireByHandCluster } from './folder.js';
+import { readLines, logPaths, requireByHandCluster } from './data-directory.js';
 import { isListening } from './listening.adapter.js';
-import { withAllComponents, isAdded, manifestPath, possibleInstances, requireInstance } from './plan.js';
+import { withAllComponents, isAdded, manifestPath, possibleInstances, requireInstance } from './layout.js';
 import { findDependencyProblem, findProblems } from './problems.js';
 import { findComponentProcesses } from './processes.adapter.js';
 

@@ -3,7 +3,7 @@
 
 import { dependenciesOf, descriptionOf } from '@kubelab/topology';
 import type { ComponentFacts, ClusterFacts } from './contract.js';
-import { controlPlaneKinds, firstMember, firstNode } from './plan.js';
+import { controlPlaneKinds, firstMember, firstNode } from './layout.js';
 import { findTutorialProgress, startCommand } from './steps.js';
 
 const isRunning = ({ pid }: ComponentFacts) => pid !== undefined;

@@ -1,5 +1,5 @@
 import type { ClusterFacts } from './contract.js';
-import { controlPlaneKinds } from './plan.js';
+import { controlPlaneKinds } from './layout.js';
 
 /**
  * One step of the `kubelab by-hand` tutorial. Its number and title match a section of docs/start/by-hand.md.

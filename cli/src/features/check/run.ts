@@ -15,7 +15,7 @@ import { UsageError } from '@kubelab/terminal';
 import { WireError } from '@kubelab/wire';
 import { type Address, createSimulation, type TlsMaterial, type World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
-import { type CheckReport, type InjectedFault, buildCheckReport } from './metrics.js';
+import { type CheckReport, type InjectedFault, buildCheckReport } from './report.js';
 import { resolveFault, type FaultKind, type PlannedFault, planFaults } from './plan.js';
 
 const leaseClientCount = 2;

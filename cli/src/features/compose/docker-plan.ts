@@ -3,7 +3,7 @@
 import { machineName, supervisorContainerAddress } from '@kubelab/supervisor/cluster';
 import type { InstanceOptions } from '@kubelab/supervisor/containers';
 import { parseInstanceName, machineOf, instanceNamesOnNode } from '@kubelab/topology';
-import type { PendingDockerWork } from './docker-note.js';
+import type { PendingDockerWork } from './pending-docker-work.js';
 
 /**
  * Extends the pending work: services that are only in `newServices` must be started, and services that are only in

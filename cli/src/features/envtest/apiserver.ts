@@ -5,7 +5,7 @@ import { readVersion } from '../settings/version-choice.js';
 import { type ApiserverSettings, readApiserverFlags } from './apiserver-flags.js';
 import { apiserverFlags, type Environment, type Server, type Warn } from './contract.js';
 import { GoFlags } from './go-flags.js';
-import { type ApiserverDependencies, startStandaloneApiserver } from './lone-apiserver.js';
+import { type ApiserverDependencies, startStandaloneApiserver } from './standalone-apiserver.js';
 import { openEnvtestStore } from './store.adapter.js';
 import { readEnvtestVariables } from './variables.js';
 

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import { readableYaml } from '@kubelab/api/readable-yaml';
 import { groups } from '@kubelab/topology';
-import type { JoinNetwork } from './site.js';
+import type { JoinNetwork } from './join-network.js';
 
 /*
  * The objects that `kubeadm init` leaves for `kubeadm join`, under the same names

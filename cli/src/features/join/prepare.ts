@@ -19,7 +19,7 @@ import type { World } from '@kubelab/world';
 import type { CommandHost } from '../../host/command-host.js';
 import { requireHostNetwork } from './advertise.js';
 import { type BootstrapToken, clusterInfo, derivedObjects, editableObjects } from './objects.js';
-import { containerJoinNetwork, type JoinNetwork, processJoinNetwork } from './site.js';
+import { containerJoinNetwork, type JoinNetwork, processJoinNetwork } from './join-network.js';
 
 const signatureWaitMs = 10_000;
 const pollMs = 100;

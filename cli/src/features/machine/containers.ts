@@ -12,7 +12,7 @@ import {
   type MachineChecks,
   type UnmetRequirements,
   type WorkingRuntime,
-} from './search.js';
+} from './runtime-search.js';
 import { selfTest } from './self-test.adapter.js';
 import { readOutcomes, writeOutcomes } from './self-test-cache.js';
 

@@ -12,7 +12,7 @@ import type { CommandHost } from '../../host/command-host.js';
 import { findOnPath } from '../../host/find-on-path.js';
 import { detectContainerSupport } from './containers.js';
 import { isPortInUse } from './port.adapter.js';
-import type { RuntimeCandidate, RuntimeFailure, UnmetRequirements, WorkingRuntime } from './search.js';
+import type { RuntimeCandidate, RuntimeFailure, UnmetRequirements, WorkingRuntime } from './runtime-search.js';
 import { selfTest } from './self-test.adapter.js';
 import { hasNodeAddresses, noNodeAddressesMessage, windowsUnsupportedMessage } from './system.js';
 

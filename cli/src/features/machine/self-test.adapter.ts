@@ -13,7 +13,7 @@ import { UsageError } from '@kubelab/terminal';
 import { messageOf } from '@kubelab/world/helpers';
 import type { CommandHost } from '../../host/command-host.js';
 import { deferSignals } from '../../host/signals.adapter.js';
-import type { RuntimeCandidate } from './search.js';
+import type { RuntimeCandidate } from './runtime-search.js';
 
 /**
  * A self-test (the trial start of a container) takes less than a second. The timeout is extended on an

@@ -42,7 +42,7 @@ import {
   pendingWorkPath,
   readPendingWork,
   writePendingWork,
-} from '../compose/docker-note.js';
+} from '../compose/pending-docker-work.js';
 import {
   dockerCommands,
   isLeaving,

@@ -7,7 +7,7 @@ import { isSampled, type SpanRecord, traceIdOf } from '@kubelab/telemetry';
 import { describeChanges } from '@kubelab/telemetry/contents';
 import { withoutCredentials } from '@kubelab/telemetry/redaction';
 import type { StoredState } from './object-states.js';
-import { isContinued, spanSubject } from './trace-way.js';
+import { isContinued, spanSubject } from './causal-path.js';
 
 export const changesShownMax = 4;
 export const indent = ' '.repeat(23);

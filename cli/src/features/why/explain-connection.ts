@@ -1,7 +1,7 @@
 import type { EndpointSlice, KubeObject, Namespace, Node, Service } from '@kubelab/api';
 import { allowed, PolicyIndex, packetFilterCondition, type Verdict } from '@kubelab/network-policy';
 import type { LastKnown } from './object-source.js';
-import { requireNamed, findSource, type SourceObjects } from './why-source.js';
+import { requireNamed, findSource, type SourceObjects } from './connection-source.js';
 import {
   addressDestination,
   type Destination,
@@ -10,7 +10,7 @@ import {
   podDestination,
   serviceDestinations,
   type Target,
-} from './why-target.js';
+} from './connection-target.js';
 
 export interface WhyConnectionOptions {
   /** The pod that opens the connection, or the Ingress whose controller does. See findSource. */

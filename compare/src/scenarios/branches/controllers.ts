@@ -6,7 +6,7 @@ import type { Pod } from '@kubelab/api';
 import type { Scenario } from '../../contract.js';
 import { bindingsPath, policiesPath } from '../api/admission.js';
 import { runScript, scriptedScenario, idleWorkloadSpec } from '../api/script.js';
-import { podYaml, pvcSpec } from './parts.js';
+import { podYaml, pvcSpec } from './script-fragments.js';
 
 const createDaemonSet = (
   image: string,

@@ -5,7 +5,7 @@ import type { Scenario } from '../../contract.js';
 import { bindingsPath, namespaceSelector, policiesPath, secretCreationRule } from '../api/admission.js';
 import { scriptedScenario } from '../api/script.js';
 import { webhookScenario } from '../usage/webhooks.js';
-import { grantAllVerbs, podYaml } from './parts.js';
+import { grantAllVerbs, podYaml } from './script-fragments.js';
 
 const admissionApi = 'admissionregistration.k8s.io/v1';
 const selectorsFor = (name: string) => `${namespaceSelector}, objectSelector: {matchLabels: {case: ${name}}}`;

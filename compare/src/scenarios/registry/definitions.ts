@@ -4,7 +4,7 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
 import { scriptedScenario } from '../api/script.js';
-import { freeFormSchema, crdPath, createCrd, joinSteps, headerOfThing, crdVersion } from './parts.js';
+import { freeFormSchema, crdPath, createCrd, joinSteps, headerOfThing, crdVersion } from './script-fragments.js';
 
 const stepPerLine = (text: string, makeStep: (line: string) => string) =>
   joinSteps(text.trim().split(/\n */).map(makeStep));

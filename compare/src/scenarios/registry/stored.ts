@@ -14,7 +14,7 @@ import {
   headerOfThing,
   crdVersion,
   webhookConversion,
-} from './parts.js';
+} from './script-fragments.js';
 
 const stringType = '{type: string}';
 const addRule = (path: string, expression: string) =>

@@ -3,9 +3,9 @@
 
 import type { Scenario } from '../../contract.js';
 import { idleSpec, scriptedScenario } from '../api/script.js';
-import { header } from '../usage/parts.js';
+import { header } from '../usage/script-fragments.js';
 import { registerWebhook, webhookScenario } from '../usage/webhooks.js';
-import { joinSteps } from './parts.js';
+import { joinSteps } from './script-fragments.js';
 
 const ownerReference = '{apiVersion: a.io/v1, kind: A, name: a, uid: a}';
 const pvcSpecPrefix = 'accessModes: [ReadWriteOnce], storageClassName: none, resources: {requests: {storage';

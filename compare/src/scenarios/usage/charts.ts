@@ -1,6 +1,6 @@
 import type { Scenario } from '../../contract.js';
 import { scriptedScenario } from '../api/script.js';
-import { header, listYaml, podTemplate, webSelector, webHeader } from './parts.js';
+import { header, listYaml, podTemplate, webSelector, webHeader } from './script-fragments.js';
 
 /**
  * A Deployment as a Helm chart produces it. Chart templates render unset values as null, as empty collections

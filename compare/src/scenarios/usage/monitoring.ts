@@ -2,7 +2,7 @@
 
 import type { Scenario } from '../../contract.js';
 import { crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
-import { header } from './parts.js';
+import { header } from './script-fragments.js';
 import { registerWebhook, webhookScenario } from './webhooks.js';
 
 /** The stable and beta metrics of kube-apiserver, without those that docs/reference/differences.md names. */

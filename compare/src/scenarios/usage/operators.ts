@@ -1,7 +1,7 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
 import { scriptedScenario } from '../api/script.js';
-import { header, podTemplate, webSelector } from './parts.js';
+import { header, podTemplate, webSelector } from './script-fragments.js';
 
 const crdYaml = (schema: string) =>
   `{${crdPrefix}, versions: [{name: v1, served: true, storage: true, subresources: {status: {}}, ${schema}}]}}`;

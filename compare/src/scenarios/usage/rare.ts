@@ -1,7 +1,7 @@
 import type { Scenario } from '../../contract.js';
 import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
 import { idleSpec, scriptedScenario } from '../api/script.js';
-import { header } from './parts.js';
+import { header } from './script-fragments.js';
 import { registerWebhook, webhookScenario } from './webhooks.js';
 
 const admissionApi = 'admissionregistration.k8s.io/v1';

@@ -7,7 +7,7 @@ import type { Scenario, Session } from '../../contract.js';
 import { anySchema, crdsPath, crdPrefix, thingsPath } from '../api/custom.js';
 import { runScript } from '../api/script.js';
 import { issueServingCert, createCa } from '../authority.js';
-import { header, podTemplate, webSelector, webHeader } from './parts.js';
+import { header, podTemplate, webSelector, webHeader } from './script-fragments.js';
 
 /** The request of an AdmissionReview or of a ConversionReview. */
 interface Review {

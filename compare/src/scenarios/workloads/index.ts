@@ -4,7 +4,7 @@ import { budgetScenarios } from './budgets.js';
 import { cronJobScenarios } from './cron-jobs.js';
 import { daemonSetScenarios } from './daemon-sets.js';
 import { deploymentScenarios } from './deployments.js';
-import { garbageCollectionScenarios } from './garbage.js';
+import { garbageCollectionScenarios } from './garbage-collection.js';
 import { jobScenarios } from './jobs.js';
 import { replicaSetScenarios } from './replica-sets.js';
 import { statefulSetScenarios } from './stateful-sets.js';

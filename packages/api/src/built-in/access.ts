@@ -11,7 +11,7 @@ import { ageColumn, column, nameColumn, noneText, wide } from '../printing/colum
 import { certificateValidator } from '../validate/cluster/certificates.js';
 import { podCertificateValidator, trustBundleValidator } from '../validate/cluster/pod-certificates.js';
 import { roleBindingValidator, roleValidator } from '../validate/cluster/rbac.js';
-import { formatAge } from '../values/names.js';
+import { formatAge } from '../values/names-and-times.js';
 import { serviceAccountWarner } from '../warnings/cluster.js';
 import type { BuiltInKind } from './contract.js';
 

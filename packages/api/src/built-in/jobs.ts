@@ -13,7 +13,7 @@ import {
   wide,
 } from '../printing/column.js';
 import { cronJobValidator, jobValidator } from '../validate/workloads/job.js';
-import { formatAge } from '../values/names.js';
+import { formatAge } from '../values/names-and-times.js';
 import { cronJobWarner, podOwnerWarner } from '../warnings/workloads.js';
 import type { BuiltInKind } from './contract.js';
 

@@ -1,5 +1,5 @@
 import { jsonText, parseExact } from '../json/exact-json.js';
-import { internString } from '../json/interned.js';
+import { internString } from '../json/intern-string.js';
 import { isObject, type JsonObject, setField } from '../json/json.js';
 import { deducedType, type Field, type FieldType, type ObjectType, objectType } from '../schema.js';
 import { isAtomicItem } from './atomic.js';

@@ -9,10 +9,10 @@ import { normalize } from '../normalize/normalize.js';
 import { withNulls } from '../normalize/nulls.js';
 import { deducedType, type Field, type FieldType, objectType } from '../schema.js';
 import { apiError } from '../status-errors.js';
-import { timestamp } from '../values/names.js';
+import { timestamp } from '../values/names-and-times.js';
 import { isAtomicItem } from './atomic.js';
 import { compareObjects, isEmptyContainer } from './compare.js';
-import { intentSchemaError } from './declared.js';
+import { intentSchemaError } from './intent-schema.js';
 import { type Entry, managedFieldsError, readEntries, writeEntries } from './entries.js';
 import {
   difference,

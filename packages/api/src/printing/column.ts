@@ -2,7 +2,7 @@ import type { KubeObject } from '../contract.js';
 import type { FeatureName } from '../features.js';
 import type { LabelSelector, PodSpec } from '../generated/types.js';
 import { labelSelectorText } from '../selectors/selectors.js';
-import { formatAge } from '../values/names.js';
+import { formatAge } from '../values/names-and-times.js';
 
 export type Cell = string | number | boolean | null;
 

@@ -1,4 +1,4 @@
-import { timestamp } from './names.js';
+import { timestamp } from './names-and-times.js';
 
 export interface ConditionLike {
   type?: string;

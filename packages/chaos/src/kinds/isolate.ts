@@ -4,7 +4,7 @@ import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { formField } from '../form.js';
 import type { NetworkCut } from '../node-fault.js';
-import { requireValidTarget, selectsPods } from '../place.js';
+import { requireValidTarget, selectsPods } from '../placement-target.js';
 import {
   allAddresses,
   componentsOnNodeNetwork,
@@ -15,7 +15,7 @@ import {
   requireLookupResults,
   resolveInstances,
   hostNetworkWarnings,
-} from '../site.js';
+} from '../lookup-results.js';
 
 /** Each selected node or pod keeps running, but no traffic enters or leaves it. */
 export interface IsolateFault extends WithDuration {

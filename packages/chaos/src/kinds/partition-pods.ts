@@ -3,7 +3,7 @@
 import { kindOf } from '../components.js';
 import type { ClusterService, Effect, TargetResolver } from '../effect.js';
 import type { NetworkCut, Peer } from '../node-fault.js';
-import { proxyCutEffects, requireLookupResults, hostNetworkWarnings, unsupportedReason } from '../site.js';
+import { proxyCutEffects, requireLookupResults, hostNetworkWarnings, unsupportedReason } from '../lookup-results.js';
 
 type Groups = readonly (readonly string[])[];
 

@@ -4,9 +4,9 @@ import type { Effect, TargetResolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError, faultLimits } from '../fields.js';
 import { formField } from '../form.js';
-import { parsePlacementTarget, requireValidTarget } from '../place.js';
+import { parsePlacementTarget, requireValidTarget } from '../placement-target.js';
 import { booleanSchema, arraySchema } from '../schema.js';
-import { componentsOnNode, componentsOnNodeNetwork, requireCapability, resolveInstances } from '../site.js';
+import { componentsOnNode, componentsOnNodeNetwork, requireCapability, resolveInstances } from '../lookup-results.js';
 import { nodesAmong, podCutEffects, podCutWarnings } from './partition-pods.js';
 
 /** Blocks all messages between members of different groups. */

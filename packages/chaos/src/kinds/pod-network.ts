@@ -9,7 +9,7 @@ import type { PodNetworkFault, PodSet } from '../pod-fault.js';
 import { describePodSet, parsePodSet } from '../pod-set.js';
 import { formatBandwidth, formatDuration, formatRate } from '../quantities.js';
 import { booleanSchema } from '../schema.js';
-import { groupPodUidsByNode, requireLookupResults } from '../site.js';
+import { groupPodUidsByNode, requireLookupResults } from '../lookup-results.js';
 import { trafficFaultHandlers, trafficEffects } from '../traffic.js';
 
 const targetOf = (pods: PodSet): string => `pod/${describePodSet(pods)}`;

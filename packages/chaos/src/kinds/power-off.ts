@@ -1,7 +1,7 @@
 import type { Effect } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { formField } from '../form.js';
-import { requireValidTarget } from '../place.js';
+import { requireValidTarget } from '../placement-target.js';
 import {
   allAddresses,
   componentsOnNodeNetwork,
@@ -10,7 +10,7 @@ import {
   requireCapability,
   resolveInstances,
   hostNetworkWarnings,
-} from '../site.js';
+} from '../lookup-results.js';
 
 /**
  * Simulates a power loss: the node stops responding, and then its processes are killed. Healing the fault

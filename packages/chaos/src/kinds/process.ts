@@ -2,7 +2,7 @@ import type { Effect, TargetResolver } from '../effect.js';
 import type { FaultType, WithDuration } from '../fault-type.js';
 import { FaultError } from '../fields.js';
 import { formField } from '../form.js';
-import { parsePlacementTarget, requireValidTarget, selectsNodes, selectsPods } from '../place.js';
+import { parsePlacementTarget, requireValidTarget, selectsNodes, selectsPods } from '../placement-target.js';
 import { booleanSchema } from '../schema.js';
 import {
   componentsOnNode,
@@ -12,7 +12,7 @@ import {
   requireLookupResults,
   resolveInstances,
   unsupportedReason,
-} from '../site.js';
+} from '../lookup-results.js';
 
 /**
  * A fault that kills, stops, pauses or restarts a process. `kill` and `restart` are over once the process

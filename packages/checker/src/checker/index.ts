@@ -11,7 +11,7 @@ export {
   txnModel,
   type Value,
 } from './models.js';
-export { counterexampleHtml, counterexampleSvg } from './picture.js';
+export { counterexampleHtml, counterexampleSvg } from './counterexample-html.js';
 export { checkReads, mergeEventHistory, type RevisionRead } from './reads.js';
 export { checkRevisions, MonotonicReads, type RevisionEntry } from './revisions.js';
 export { shrinkCandidates } from './shrink.js';

@@ -1,4 +1,4 @@
-import { open } from '../calls.js';
+import { open } from '../syscall-helpers.js';
 import type { Architecture } from '../executable.js';
 import { AT, errno, NEW, O, PR } from '../linux.js';
 import { Plan, type Value, type Variable } from '../plan.js';

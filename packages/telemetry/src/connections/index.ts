@@ -3,4 +3,4 @@ export { ConnectionCounter, type CountedOutcome } from './counter.js';
 export { ConnectionJoiner, type ConnectionRecord } from './joiner.js';
 export { type Observation, recordObservation } from './observation.js';
 export { HopRecorder, type HopTrace, socketText } from './recorder.js';
-export * from './words.js';
+export * from './describe.js';

@@ -1,6 +1,6 @@
 import type { MessageRecord } from '../contract.js';
 import type { Connection, DnsQuery, Hop } from './contract.js';
-import { hasNextHop, lastHop, serviceOf } from './words.js';
+import { hasNextHop, lastHop, serviceOf } from './describe.js';
 
 /** How long a hop is held back, so that other components' records of the same connection can arrive. */
 const settleMs = 200;

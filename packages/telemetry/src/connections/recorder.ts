@@ -1,7 +1,7 @@
 import type { Timer, Timers } from '@kubelab/world';
 import type { Telemetry } from '../contract.js';
 import type { Attempt, AttemptResult, Hop, HopClient, HopStart, Outcome, StallCause } from './contract.js';
-import { describeAttempt, hasFailed } from './words.js';
+import { describeAttempt, hasFailed } from './describe.js';
 
 /**
  * Limits of recorded connections per second. Further connections are only counted. "Watched" means that a

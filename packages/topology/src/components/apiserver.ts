@@ -1,5 +1,5 @@
 import type { Flags, Site } from '../contract.js';
-import { addressList, defineComponent } from '../describe.js';
+import { addressList, defineComponent } from '../define-component.js';
 import { groups } from '../groups.js';
 import { exampleNodePort, ingressNodePorts, rangeText } from '../node-ports.js';
 

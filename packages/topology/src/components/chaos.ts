@@ -1,4 +1,4 @@
-import { addressList, defineComponent, memberList } from '../describe.js';
+import { addressList, defineComponent, memberList } from '../define-component.js';
 import { groups } from '../groups.js';
 
 /**

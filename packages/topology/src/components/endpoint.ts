@@ -1,4 +1,4 @@
-import { addressList, defineComponent, memberList } from '../describe.js';
+import { addressList, defineComponent, memberList } from '../define-component.js';
 
 /**
  * How the endpoint component is run: its instance count, identity, ports and flags. ../contract.ts documents

@@ -1,4 +1,4 @@
-import { defineComponent, memberList } from '../describe.js';
+import { defineComponent, memberList } from '../define-component.js';
 import { groups } from '../groups.js';
 
 /**

@@ -1,4 +1,4 @@
-import { addressList, defineComponent } from '../describe.js';
+import { addressList, defineComponent } from '../define-component.js';
 
 /**
  * How the kube-proxy component is run: its instance count, identity, ports and flags. ../contract.ts

@@ -1,4 +1,4 @@
-import { addressList, defineComponent } from '../describe.js';
+import { addressList, defineComponent } from '../define-component.js';
 import { groups } from '../groups.js';
 
 /**

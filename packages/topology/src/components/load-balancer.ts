@@ -1,4 +1,4 @@
-import { addressList, defineComponent } from '../describe.js';
+import { addressList, defineComponent } from '../define-component.js';
 import { publishedNodePorts, rangeText } from '../node-ports.js';
 import { kubeProxy } from './kube-proxy.js';
 import { kubelet } from './kubelet.js';

@@ -1,6 +1,6 @@
 import type { APIService } from '@kubelab/api';
 import { messageOf } from '@kubelab/world/helpers';
-import { collectBody } from '../request/gather.js';
+import { collectBody } from '../request/body-streams.js';
 import { defaultPort } from './availability.js';
 import { type ExtensionDocuments, parseExtensionDocuments } from './extension-documents.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';

@@ -1,6 +1,6 @@
 import { textReply } from '../endpoints/negotiate.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
-import { discardBody, collectBody } from '../request/gather.js';
+import { discardBody, collectBody } from '../request/body-streams.js';
 import { hopByHopHeaders, isIdentityHeader } from '../request/headers.js';
 import { queryStringOf } from '../request/request-info.js';
 import type { ExtensionResponse, ExtensionServer } from './extension-server.adapter.js';

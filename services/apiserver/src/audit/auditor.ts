@@ -3,7 +3,7 @@ import type { Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { Attributes } from '../auth/attributes.js';
 import { attributesOf } from '../auth/authorize-request.js';
-import { holdWhileReading, releaseOnClose } from '../endpoints/held-streams.js';
+import { holdWhileReading, releaseOnClose } from '../endpoints/stream-release.js';
 import type { ApiCall, ApiReply, CallHead } from '../request/contract.js';
 import { type RequestInfo, parseRequestInfo, queryStringOf } from '../request/request-info.js';
 import type { Annotate, UserInfo } from '../request/scope.js';

@@ -1,6 +1,6 @@
 import type { Identity } from '@kubelab/world';
 import type { UserInfo } from '../request/scope.js';
-import type { TokenResult } from './tokens/verdict.js';
+import type { TokenResult } from './tokens/token-result.js';
 
 export const anonymousUser: UserInfo = { name: 'system:anonymous', groups: ['system:unauthenticated'] };
 

@@ -25,7 +25,7 @@ import type { WatchCache } from '../storage/watch-cache.js';
 import type { WebhookDependencies } from '../webhook/post.js';
 import { webhookConverter } from './conversion.js';
 import { type ServedVersion, buildServedVersion, type RuleTimer } from './custom-kind.js';
-import { OpenApiDocumentCache } from './made-documents.js';
+import { OpenApiDocumentCache } from './openapi-cache.js';
 import { decideNames, hasTrueCondition } from './names.js';
 import type { ScalePaths } from './scale-paths.js';
 import { compareVersions } from './version-order.js';

@@ -1,6 +1,6 @@
 import type { KindInfo, Versioned } from '@kubelab/api';
 import type { ApiCall } from '../request/contract.js';
-import type { EventLoop } from '../storage/pace.js';
+import type { EventLoop } from '../storage/time-slice.js';
 import type { AcceptedForm } from './negotiate.js';
 
 /** Longer lists are streamed in chunks of this size. The apiserver serves other requests between chunks. */

@@ -11,7 +11,7 @@ import {
 } from '@kubelab/api';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { collectionPrefixText } from '../storage/keys.js';
-import { type EventLoop, TimeSlice } from '../storage/pace.js';
+import { type EventLoop, TimeSlice } from '../storage/time-slice.js';
 import type { Listing, Storage } from '../storage/storage.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import type { WatchCache } from '../storage/watch-cache.js';

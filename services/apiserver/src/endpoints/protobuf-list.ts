@@ -2,7 +2,7 @@ import { groupVersionOf } from '@kubelab/api';
 import { partialMetadata } from '../printers/partial.js';
 import { encodeMessage, itemPrefix, encodeListFrame } from '../protobuf/encode.js';
 import type { ApiReply, StreamChunk } from '../request/contract.js';
-import { TimeSlice } from '../storage/pace.js';
+import { TimeSlice } from '../storage/time-slice.js';
 import type { StoredObject } from '../storage/stored-object.js';
 import { cachedProtobufOf } from './event-encoder.js';
 import { type ListContext, listChunkBytes } from './list-context.js';

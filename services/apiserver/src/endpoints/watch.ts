@@ -13,7 +13,7 @@ import type { ObjectFilter, StaleReads } from './list.js';
 import { type ListOptions, readListOptions } from './list-options.js';
 import { type AcceptedForm, includeObjectOf } from './negotiate.js';
 import type { WatchChange, WatchGate, WatchSink } from './watch-gate.js';
-import { watchFilter } from './watch-selection.js';
+import { watchFilter } from './watch-filter.js';
 
 const bookmarkEveryMs = 60_000;
 const timeoutSecondsDefault = 1_800;

@@ -12,7 +12,7 @@ import { ActiveFault } from './active-fault.js';
 import type { ApiFaultControl, ApiFaultHandle, ClientObserver, ObservedRequest } from './contract.js';
 import { FaultyRequest } from './faulty-request.js';
 import { FaultyWatch } from './faulty-watch.js';
-import { describeRequest } from './observed.js';
+import { describeRequest } from './observed-request.js';
 import { selectsResource } from './selection.js';
 import { SharedCount } from './shared-count.js';
 

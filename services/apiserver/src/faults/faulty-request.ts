@@ -3,12 +3,12 @@ import type { ApiEffect } from '@kubelab/chaos';
 import type { World } from '@kubelab/world';
 import { jsonForm, reply } from '../endpoints/negotiate.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
-import { discardBody } from '../request/gather.js';
+import { discardBody } from '../request/body-streams.js';
 import { readTimeoutMs } from '../request/request-timeout.js';
 import type { WatchCache } from '../storage/watch-cache.js';
 import type { ActiveFault } from './active-fault.js';
 import type { ClientObserver, ObservedRequest } from './contract.js';
-import { describeResponse } from './observed.js';
+import { describeResponse } from './observed-request.js';
 import { selectsObject, selectsRequest } from './selection.js';
 
 /** Limit of requests that wait because of `delay`. Further ones get 429. */

@@ -20,7 +20,7 @@ import { simulateStorage, isReadAsStored } from '../storage/stored-form.js';
 import type { Aspect } from './aspects.js';
 import { canBeRemoved, isAlreadyTerminating, planDeletion } from './deletion.js';
 import { dedupeOwnerReferences } from './identity.js';
-import { withConversions } from './owned-versions.js';
+import { withConversions } from './managed-fields-conversion.js';
 import { decodePatched, type Patch, applyPlainPatch } from './patches.js';
 import {
   checkVersionRequired,

@@ -38,7 +38,7 @@ import {
   readyStatus,
 } from './bootstrap-objects.js';
 import { Compactor } from './compactor.js';
-import { ApiserverEndpoints } from './instances.js';
+import { ApiserverEndpoints } from './apiserver-endpoints.js';
 import { SystemObjects } from './system-objects.js';
 
 const namespaceObjects: DesiredObjects = systemNamespaces.map((name) => [

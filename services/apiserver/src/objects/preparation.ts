@@ -24,7 +24,7 @@ import {
   identityErrors,
   restoreIdentity,
 } from './identity.js';
-import { withOptionalConversions } from './owned-versions.js';
+import { withOptionalConversions } from './managed-fields-conversion.js';
 import type { ObjectRef } from './preconditions.js';
 import type { Strategy } from './strategy.js';
 import { annotateTrace } from './trace-annotation.js';

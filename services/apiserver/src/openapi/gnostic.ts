@@ -1,5 +1,5 @@
 import { isObject, jsonText } from '@kubelab/api';
-import { boolField, type EncodedField, messageField, textField } from '../protobuf/pieces.js';
+import { boolField, type EncodedField, messageField, textField } from '../protobuf/encoded-fields.js';
 import type { Swagger, SwaggerPart, YieldToEventLoop } from './contract.js';
 
 /** Number of paths or definitions that are encoded before yielding to the event loop. */

@@ -1,9 +1,9 @@
 import type { KindInfo } from '@kubelab/api';
 import { prefixEnd, type Store } from '@kubelab/store';
 import type { World } from '@kubelab/world';
-import { convertValues } from './converted.js';
+import { convertValues } from './version-conversion.js';
 import { bytesOf, collectionPrefixText, keyAfter } from './keys.js';
-import { type EventLoop, TimeSlice } from './pace.js';
+import { type EventLoop, TimeSlice } from './time-slice.js';
 import { readRangePage } from './range-page.js';
 import { type StoredObject, tryDecode, type UndecodableError } from './stored-object.js';
 

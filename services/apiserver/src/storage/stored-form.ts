@@ -1,7 +1,7 @@
 import { deepEqual, type KindInfo, type KubeObject, parseExact } from '@kubelab/api';
 import type { KeyValue } from '@kubelab/store';
-import { convertToStored, convertValues } from './converted.js';
-import { isUnprunedValue } from './earlier-values.js';
+import { convertToStored, convertValues } from './version-conversion.js';
+import { isUnprunedValue } from './legacy-values.js';
 import { bytesOf, textOf } from './keys.js';
 import { hasCurrentFormat } from './stored-json.js';
 import { decodeStored, encodeStored, storedText } from './stored-object.js';

@@ -12,7 +12,7 @@ const prefixPattern = /^\{"kind":"\w+","apiVersion":"[\w./]+","metadata":\{(?=")
 const prefixBytesMax = 300;
 const lineFeed = 0x0a;
 
-/** Values end with a line feed, except those of earlier releases (earlier-values.ts). */
+/** Values end with a line feed, except those of earlier releases (legacy-values.ts). */
 export function hasCurrentFormat(value: Uint8Array): boolean {
   return value[value.byteLength - 1] === lineFeed;
 }

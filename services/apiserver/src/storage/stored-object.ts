@@ -17,10 +17,10 @@ import {
 } from '@kubelab/api';
 import { PackedBytes } from '@kubelab/component';
 import { messageOf } from '@kubelab/world/helpers';
-import type { ConvertedValue } from './converted.js';
-import { isUnprunedValue, prunedMark, upgradeObject } from './earlier-values.js';
+import type { ConvertedValue } from './version-conversion.js';
+import { isUnprunedValue, prunedMark, upgradeObject } from './legacy-values.js';
 import { bytesOf, textOf } from './keys.js';
-import type { TimeSlice } from './pace.js';
+import type { TimeSlice } from './time-slice.js';
 import { hasCurrentFormat, jsonOfValue } from './stored-json.js';
 
 /**

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 import { type ApiRequestHead, apiRequestContent } from '@kubelab/telemetry/contents';
 import { propertiesOf } from '@kubelab/world/helpers';
-import type { RequestBatcher } from '../request/cohorts.js';
+import type { RequestBatcher } from '../request/request-batcher.js';
 import type { ApiCall, ApiReply } from '../request/contract.js';
 import { toCallHeaders, type ReceivedHeaders } from '../request/headers.js';
 import { deriveTraceContext } from '../request/request-span.js';

@@ -7,9 +7,9 @@ import {
 } from 'node:http2';
 import type { Server } from 'node:https';
 import type { TLSSocket } from 'node:tls';
-import type { RequestBatcher } from '../request/cohorts.js';
+import type { RequestBatcher } from '../request/request-batcher.js';
 import type { ApiReply } from '../request/contract.js';
-import { discardBody } from '../request/gather.js';
+import { discardBody } from '../request/body-streams.js';
 import { hopByHopHeaders, type ReceivedHeaders, decodeUtf8Header } from '../request/headers.js';
 import { handleRequest } from './call.adapter.js';
 import {

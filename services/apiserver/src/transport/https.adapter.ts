@@ -11,9 +11,9 @@ import {
   type World,
 } from '@kubelab/world';
 import { codeOf } from '@kubelab/world/helpers';
-import { RequestBatcher } from '../request/cohorts.js';
+import { RequestBatcher } from '../request/request-batcher.js';
 import type { ApiReply } from '../request/contract.js';
-import { discardBody } from '../request/gather.js';
+import { discardBody } from '../request/body-streams.js';
 import { type ReceivedHeaders, decodeUtf8Header } from '../request/headers.js';
 import { serveUpgrade, type UpgradeRequest, upgradeProtocol } from '../streaming/upgrade.adapter.js';
 import { offeredProtocols } from '../streaming/websocket.adapter.js';
@@ -27,7 +27,7 @@ import {
   splitTarget,
   writeStreamedBody,
 } from './exchange.adapter.js';
-import { encodeChunk, lastChunk, useManualChunking } from './framed.adapter.js';
+import { encodeChunk, lastChunk, useManualChunking } from './chunked-encoding.adapter.js';
 import { serveHttp2 } from './http2.adapter.js';
 import { OpenStreams } from './open-streams.js';
 

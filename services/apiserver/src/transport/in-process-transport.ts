@@ -2,7 +2,7 @@ import type { ApiRequest, ApiResponse, ApiStream, ApiTransport } from '@kubelab/
 import { childTraceparent } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import type { ApiCall, ApiHandler } from '../request/contract.js';
-import { collectBody } from '../request/gather.js';
+import { collectBody } from '../request/body-streams.js';
 import { toCallHeaders } from '../request/headers.js';
 import type { UserInfo } from '../request/scope.js';
 

@@ -12,7 +12,7 @@ import { isRecord } from '@kubelab/world/helpers';
 import type { Auditor } from '../audit/auditor.js';
 import { type Credentials, userOf } from '../auth/authenticate.js';
 import type { ApiCall, ApiHandler, ApiReply } from '../request/contract.js';
-import { collectBody } from '../request/gather.js';
+import { collectBody } from '../request/body-streams.js';
 import { toCallHeaders } from '../request/headers.js';
 import type { Method, Query } from '../request/request-info.js';
 import { deriveTraceContext, type TraceDependencies } from '../request/request-span.js';

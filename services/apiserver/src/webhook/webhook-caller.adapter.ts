@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { isIP } from '@kubelab/api';
 import type { Address, Timers } from '@kubelab/world';
-import { RequestBatcher } from '../request/cohorts.js';
+import { RequestBatcher } from '../request/request-batcher.js';
 import { DialingAgent } from './dialing-agent.adapter.js';
 import { certificateErrorText, networkErrorText } from './go-errors.adapter.js';
 import type { WebhookCaller, WebhookReply, WebhookTarget } from './webhook-caller.js';

@@ -1,7 +1,7 @@
 import type { ValidatingAdmissionPolicy } from '@kubelab/api';
 import { EvaluationError, fromJson, LazyMap } from '@kubelab/api/cel';
 import t from 'tap';
-import { evaluatePolicy } from '../../src/admission/dynamic/policies.js';
+import { evaluatePolicy } from '../../src/admission/dynamic/validating-policies.js';
 import {
   createPolicyBudget,
   policyExpressions,

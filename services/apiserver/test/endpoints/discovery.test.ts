@@ -2,7 +2,7 @@ import { groupVersionOf, groupVersions } from '@kubelab/api';
 import { propertiesOf, valueAt } from '@kubelab/world/helpers';
 import t from 'tap';
 import { type ApiResult, pick, startReadyServer } from '../harness.js';
-import { publishedResources } from './discovery-facts.js';
+import { publishedResources } from './published-resources.js';
 
 const aggregatedMediaType = (version: string) =>
   `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;

@@ -2,7 +2,7 @@
 
 import { Metrics } from '@kubelab/telemetry';
 import t from 'tap';
-import { AccessMetrics } from '../../src/endpoints/monitoring/gate-metrics.js';
+import { AccessMetrics } from '../../src/endpoints/monitoring/access-metrics.js';
 import { admin, startReadyServer } from '../harness.js';
 
 t.test('authentication attempts are counted by their result', async (t) => {

@@ -3,7 +3,7 @@
 
 import { configMapKind, podKind } from '@kubelab/api';
 import t from 'tap';
-import { watchFilter } from '../../src/endpoints/watch-selection.js';
+import { watchFilter } from '../../src/endpoints/watch-filter.js';
 
 const scope = { namespace: 'shop', name: '' };
 const withLabelSelector = (selector: string) => ({ query: { labelSelector: [selector] } });

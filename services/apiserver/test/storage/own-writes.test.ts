@@ -4,7 +4,7 @@
 import { configMapKind } from '@kubelab/api';
 import t from 'tap';
 import { requestFilter } from '../../src/endpoints/list.js';
-import { PendingWrites } from '../../src/storage/own-writes.js';
+import { PendingWrites } from '../../src/storage/pending-writes.js';
 import { WrittenValue } from '../../src/storage/stored-json.js';
 import { StoredObject } from '../../src/storage/stored-object.js';
 

@@ -20,7 +20,7 @@ import t from 'tap';
 import { relayCommandOverSpdy } from '../../src/streaming/spdy/command.js';
 import { SpdyConnection } from '../../src/streaming/spdy/connection.js';
 import { portForwardOverSpdy } from '../../src/streaming/spdy/port-forward.js';
-import { fakeWireStream, Pipe } from './stream-pair.js';
+import { fakeWireStream, Pipe } from './fake-wire-stream.js';
 
 const world = createRealWorld({ host: 'spdy-test' });
 const toBytes = (toText: string) => new TextEncoder().encode(toText);

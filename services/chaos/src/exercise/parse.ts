@@ -9,7 +9,7 @@ import {
   requireString,
   readString,
 } from '../scenario/fields.js';
-import { needsVerdict } from '../scenario/needs.js';
+import { needsVerdict } from '../scenario/requirements.js';
 import { parseRootMap, type ScenarioFiles, StepParser, stepsMax } from '../scenario/parse.js';
 import type { Condition, Step } from '../scenario/scenario.js';
 import { toPlainValue } from '../scenario/values.js';

@@ -8,7 +8,7 @@ import {
   type ScenarioDependencies,
   StepFailure,
 } from '../scenario/dependencies.js';
-import { missingTargets, targetsOf } from '../scenario/needs.js';
+import { missingTargets, targetsOf } from '../scenario/requirements.js';
 import { type Permission, permissionsForStep, permissionsToEvaluate } from '../scenario/permissions.js';
 import type { Expectation } from '../scenario/scenario.js';
 import { StepRunner } from '../scenario/steps.js';

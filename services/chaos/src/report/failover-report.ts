@@ -4,7 +4,7 @@ import type { Incident } from '@kubelab/history/incidents';
 import type { FailureLog } from './failure-log.js';
 import type { GapLog } from './gap-log.js';
 import type { OperationLog } from './operation-log.js';
-import type { LeaderHistory } from './raft-log.js';
+import type { LeaderHistory } from './leader-history.js';
 import type { ReadinessLog } from './readiness-log.js';
 
 /** Limit of elections in a report. Further ones appear only in the fault's incident. */

@@ -2,7 +2,7 @@ import { dialWire, noBytes, ResourceMap, type WireClient, type WireContext, Wire
 import type { Address, TlsMaterial, World } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
 import type { Addresses } from '../component-calls.js';
-import type { MemberView } from './raft-log.js';
+import type { MemberView } from './leader-history.js';
 
 const deadlineMs = 250;
 /**

@@ -1,6 +1,6 @@
 import type { StepCause, Subject } from '@kubelab/telemetry';
 import type { ScenarioDependencies } from './dependencies.js';
-import type { UndoLog } from './leftovers.js';
+import type { UndoLog } from './undo-log.js';
 import type { Step } from './scenario.js';
 
 const traceKindsByRole = {

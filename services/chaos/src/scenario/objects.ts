@@ -9,7 +9,7 @@ import {
   StepFailure,
   withRetry,
 } from './dependencies.js';
-import type { UndoLog } from './leftovers.js';
+import type { UndoLog } from './undo-log.js';
 import type { ObjectName } from './scenario.js';
 
 /**

@@ -15,7 +15,7 @@ import { UserFileError } from '@kubelab/world';
 import { syntaxHintFor, isValidRegExp, parseCondition } from './condition.js';
 import { readChoice, errorAt, fieldOf, requireItems, rejectUnknownFields, readString, readStringList } from './fields.js';
 import { parseIncident, parseLesson, illustrationFields, parseIllustration } from './lesson.js';
-import { needsVerdict } from './needs.js';
+import { needsVerdict } from './requirements.js';
 import {
   type Condition,
   type Expectation,

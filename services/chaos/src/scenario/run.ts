@@ -3,7 +3,7 @@ import { waitForAbort } from '@kubelab/world';
 import { CallerTasks } from './caller-tasks.js';
 import { isStepError, type ScenarioDependencies } from './dependencies.js';
 import { IncidentReporter } from './incident.js';
-import { UndoLog } from './leftovers.js';
+import { UndoLog } from './undo-log.js';
 import type { Scenario } from './scenario.js';
 import { pollIntervalMs, StepRunner } from './steps.js';
 import { undoChanges } from './undo.js';

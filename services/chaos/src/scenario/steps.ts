@@ -1,7 +1,7 @@
 import { Certificates } from './certificates.js';
 import { type ScenarioDependencies, StepFailure, withRetry } from './dependencies.js';
 import { type EvaluationContext, evaluate } from './evaluate.js';
-import { UndoLog } from './leftovers.js';
+import { UndoLog } from './undo-log.js';
 import { ObjectWriter, patchObject, type RequestGrant, readObject } from './objects.js';
 import { setOutOfService } from './out-of-service.js';
 import type { Expectation, Step } from './scenario.js';

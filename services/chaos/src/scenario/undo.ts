@@ -8,7 +8,7 @@ import {
   StepFailure,
   withRetry,
 } from './dependencies.js';
-import type { UndoEntry, UndoLog } from './leftovers.js';
+import type { UndoEntry, UndoLog } from './undo-log.js';
 import { deleteObject, ignoreNotFound, isDenied, patchObject, readObject } from './objects.js';
 import { setOutOfService } from './out-of-service.js';
 import type { ObjectName } from './scenario.js';

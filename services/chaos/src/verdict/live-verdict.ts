@@ -16,7 +16,7 @@ import { FailureLog } from '../report/failure-log.js';
 import { fetchFaultIncident } from '../report/fault-incident.js';
 import { GapLog } from '../report/gap-log.js';
 import { OperationLog } from '../report/operation-log.js';
-import { LeaderHistory } from '../report/raft-log.js';
+import { LeaderHistory } from '../report/leader-history.js';
 import { RaftPoller } from '../report/raft-poller.js';
 import { ReadinessLog } from '../report/readiness-log.js';
 import { ControllersVerdict } from './controllers-verdict.js';

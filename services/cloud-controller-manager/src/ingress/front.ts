@@ -17,7 +17,7 @@ import { waitForAbort } from '@kubelab/world';
 import { type Backend, resolveBackends, type Route } from './backends.js';
 import { type Certificate, selectCertificate, collectCertificates } from './certificates.js';
 import { type CheckedNodes, NodeChecks } from './node-checks.js';
-import { DelayedSlices } from './paced-slices.js';
+import { DelayedSlices } from './delayed-slices.js';
 import { RequestReports } from './request-report.adapter.js';
 import { RouteTable } from './routes.js';
 import { IngressServer } from './server.adapter.js';

@@ -7,7 +7,7 @@ import { guidePath, hasOnlyCustomMaterial, isGuideRoute } from './learn/open-gui
 import { components, socketState, connectLiveData } from './live/live.js';
 import { ServiceHealth } from './live/service-health.js';
 import { browserCluster } from './tab/tab.js';
-import './live/happenings.js';
+import './live/activity-feed.js';
 import './live/raft/history.js';
 import { ClusterBanner } from './live/cluster-banner.js';
 import { followApiHealth } from './objects/api-health.js';

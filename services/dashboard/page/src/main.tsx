@@ -6,7 +6,7 @@ import { render } from 'preact';
 import { App } from './app.js';
 import { preloadView } from './lazy.js';
 import { route } from './router.js';
-import { reloadAfterFailedLoad } from './second-try.js';
+import { reloadAfterFailedLoad } from './reload-on-failure.js';
 import { loadSession } from './session.js';
 import { startTab } from './tab/start.js';
 import { startTheme } from './theme.js';

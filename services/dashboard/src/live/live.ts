@@ -1,6 +1,6 @@
 import type { WireContext } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
-import type { ComponentClients } from '../calls.js';
+import type { ComponentClients } from '../component-clients.js';
 import { ApiMonitor } from './api-monitor.js';
 import { MessageFeed } from './message-feed.js';
 import { relay } from './relay.js';

@@ -2,7 +2,7 @@ import type { MessageRecord } from '@kubelab/telemetry';
 import { type ListedMessage, MessageArchive, type OpenedMessage } from '@kubelab/telemetry/contents';
 import { noBytes, type WireContext, WireError } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
-import type { ComponentClients } from '../calls.js';
+import type { ComponentClients } from '../component-clients.js';
 import { ConnectionFeed } from './connection-feed.js';
 import { Traffic } from './traffic.js';
 

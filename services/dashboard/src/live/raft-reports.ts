@@ -1,6 +1,6 @@
 import type { World } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
-import type { ComponentClients } from '../calls.js';
+import type { ComponentClients } from '../component-clients.js';
 import { type ComponentState, isResponding } from './status-polls.js';
 
 /** A polling round waits this long for slow members. A longer wait would make the other responses stale. */

@@ -1,7 +1,7 @@
 import { WireError } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
 import { propertiesOf } from '@kubelab/world/helpers';
-import type { ComponentClients } from '../calls.js';
+import type { ComponentClients } from '../component-clients.js';
 import type { SocketHandler } from './socket.adapter.js';
 
 /**

@@ -1,7 +1,7 @@
 import type { WireContext } from '@kubelab/wire';
 import type { Timer } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
-import type { ComponentClients } from '../calls.js';
+import type { ComponentClients } from '../component-clients.js';
 
 const pollMs = 1_000;
 /** The interval while the dashboard is not in use, when only restarts are counted. */

@@ -3,7 +3,7 @@ import { buildTraceTree, type SpanRecord, type TraceNode } from '@kubelab/teleme
 import { WireError } from '@kubelab/wire';
 import type { Identity } from '@kubelab/world';
 import { isRecord } from '@kubelab/world/helpers';
-import type { ComponentClients } from '../calls.js';
+import type { ComponentClients } from '../component-clients.js';
 
 export interface TraceResponse {
   readonly spans: readonly SpanRecord[];

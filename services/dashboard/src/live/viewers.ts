@@ -1,7 +1,7 @@
 import type { MessageRecord } from '@kubelab/telemetry';
 import type { WireContext } from '@kubelab/wire';
 import { isRecord } from '@kubelab/world/helpers';
-import type { ComponentClients } from '../calls.js';
+import type { ComponentClients } from '../component-clients.js';
 import type { MessageFeed } from './message-feed.js';
 import { RaftReports } from './raft-reports.js';
 import type { SocketHandler } from './socket.adapter.js';

@@ -1,4 +1,4 @@
-import type { UpstreamResponse } from '../wire/foreign.js';
+import type { UpstreamResponse } from '../wire/upstream-response.js';
 
 /** The same cache limits as in kubeadm's CoreDNS: 30 s, and 5 s for responses without records. */
 const cacheTtlMsMax = 30_000;

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import type { Address, World } from '@kubelab/world';
-import { readUpstreamResponse, type UpstreamResponse } from '../wire/foreign.js';
+import { readUpstreamResponse, type UpstreamResponse } from '../wire/upstream-response.js';
 import { FrameDecoder, encodeFrame } from '../wire/frames.js';
 import type { Query } from '../wire/query.js';
 import { writeQuery } from '../wire/response.js';

@@ -1,5 +1,5 @@
 import type { Address, Clock } from '@kubelab/world';
-import type { UpstreamResponse } from '../wire/foreign.js';
+import type { UpstreamResponse } from '../wire/upstream-response.js';
 import type { Query } from '../wire/query.js';
 import { ResponseCache } from './cache.js';
 import type { Exchange, Transport } from './contract.js';

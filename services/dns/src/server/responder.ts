@@ -4,7 +4,7 @@ import type { Random, Timers } from '@kubelab/world';
 import { decode, type Answer as ResourceRecord } from 'dns-packet';
 import type { Transport } from '../forward/contract.js';
 import type { Forwarder } from '../forward/forwarder.js';
-import { adaptResponse } from '../wire/foreign.js';
+import { adaptResponse } from '../wire/upstream-response.js';
 import { type Query, type Rcode, rcodes, readQuery } from '../wire/query.js';
 import {
   withQueryName,
@@ -16,7 +16,7 @@ import {
 } from '../wire/response.js';
 import { type Answer, answerQuestion, soaRecord, isAboutCluster, ttlSeconds, withTtl } from '../zone/answer.js';
 import type { ClusterObjects } from '../zone/objects.js';
-import { type FaultEffect, combineFaults, wrongAddress } from './disturbance.js';
+import { type FaultEffect, combineFaults, wrongAddress } from './fault-effect.js';
 
 export interface ResponderOptions {
   readonly zone: string;

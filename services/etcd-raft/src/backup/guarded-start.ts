@@ -14,7 +14,7 @@ import { fetchCluster } from '../server/peers/peers.js';
 import { type EtcdRaftConfig, startMember } from '../server/start.js';
 import { WalCorruptionError } from '../wal/wal.js';
 import { lostDataRemedy, UnusableDataError } from './contract.js';
-import { type BootstrapState, createBootstrapService, queryBootstrapState } from './founding.js';
+import { type BootstrapState, createBootstrapService, queryBootstrapState } from './bootstrap-state.js';
 import { isFenced, MemberFolder } from './member-folder.js';
 import { restoreService } from './restore-service.js';
 import { withRetainedPort } from './retained-port.js';

@@ -1,7 +1,7 @@
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { verifyTrailingHash } from '../bolt/with-hash.js';
-import { restoreSnapshot } from '../server/bootstrap/saved-snapshot.js';
+import { restoreSnapshot } from '../server/bootstrap/restore-snapshot.js';
 import type { NewStore, RestorableMember } from './contract.js';
 
 /**

@@ -29,7 +29,7 @@ import {
   type TxnReader,
   type TxnResult,
   type TxnTarget,
-} from './writing.js';
+} from './transaction.js';
 
 export interface MvccStoreOptions {
   readonly backend: Backend;

@@ -1,6 +1,6 @@
 import { appendToFollower } from './append.js';
 import type { Core } from './core.js';
-import type { ReadyTracker } from './handover.js';
+import type { ReadyTracker } from './ready-tracker.js';
 import type { RaftMessage } from './types.js';
 
 /** The follower's side of replication (paper, section 5.3). All messages are from the current leader. */

@@ -5,7 +5,7 @@ import { isVoter } from './configuration.js';
 import { Core } from './core.js';
 import { ElectionTimer } from './election-timer.js';
 import { Follower } from './follower.js';
-import { ReadyTracker } from './handover.js';
+import { ReadyTracker } from './ready-tracker.js';
 import { Leader, type MembershipOutcome, type ProposalOutcome } from './leader.js';
 import { assertRaft, type RaftLog } from './log.js';
 import type { Progress } from './progress.js';

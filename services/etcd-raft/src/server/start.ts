@@ -4,7 +4,7 @@ import { serveWire, type WireContext, type WireService } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { timingsOf } from '@kubelab/world';
 import { lostDataRemedy, UnusableDataError } from '../backup/contract.js';
-import { createBootstrapService } from '../backup/founding.js';
+import { createBootstrapService } from '../backup/bootstrap-state.js';
 import { snapshotService } from '../backup/snapshot-service.js';
 import type { RaftNode } from '../contract.js';
 import type { EtcdServer } from '../etcd-server.js';

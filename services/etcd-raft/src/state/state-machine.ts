@@ -14,7 +14,7 @@ import { AuthStore } from './auth.js';
 import { type AuthOperation, type Command, decodeEntry, type Origin } from './entry.js';
 import { Lessor } from './lessor.js';
 import { MemberTable } from './members.js';
-import { checkLeaseKeys, checkTxnPermissions, mayPut } from './permit.js';
+import { checkLeaseKeys, checkTxnPermissions, mayPut } from './txn-checks.js';
 
 /** Result of apply(). It depends only on the entries so far, and is equal on every member. */
 export type ApplyResult =

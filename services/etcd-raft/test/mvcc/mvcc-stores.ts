@@ -8,7 +8,7 @@ import type { Backend } from '../../src/mvcc/backend.js';
 import { LmdbBackend } from '../../src/mvcc/lmdb-backend.adapter.js';
 import { MemoryBackend } from '../../src/mvcc/memory-backend.js';
 import { MvccStore } from '../../src/mvcc/mvcc-store.js';
-import type { Leases } from '../../src/mvcc/writing.js';
+import type { Leases } from '../../src/mvcc/transaction.js';
 
 export const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text, 'latin1'));
 export const text = (data: Uint8Array): string => Buffer.from(data).toString('latin1');

@@ -3,7 +3,7 @@ import { decodeTxn, type StoreEvent } from '@kubelab/store';
 import { silentTelemetry } from '@kubelab/telemetry';
 import t from 'tap';
 import type { EtcdServer, WatchSink } from '../../src/etcd-server.js';
-import { restoreSnapshot } from '../../src/server/bootstrap/saved-snapshot.js';
+import { restoreSnapshot } from '../../src/server/bootstrap/restore-snapshot.js';
 import { bytes, caller, EtcdCluster, readValue, put, rejectionMessage, text, txnOf } from './etcd-cluster.js';
 
 const memberNames = ['a', 'b', 'c'];

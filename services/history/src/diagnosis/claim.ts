@@ -5,7 +5,7 @@ import type { Evidence, Finding, Ref } from './contract.js';
 import { prependSymptom, createFinding, get, refOf, latestWarning, mostSevere } from './findings.js';
 import { diagnoseMissing, referenceTo } from './missing.js';
 import { diagnoseRejectedClaim } from './rejected-creation.js';
-import { kubectlArgsOf } from './words.js';
+import { kubectlArgsOf } from './formatting.js';
 
 /**
  * Explains why a PVC is not usable. If the PVC was created from a StatefulSet's volumeClaimTemplates, blames

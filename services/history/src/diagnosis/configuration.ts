@@ -2,8 +2,8 @@ import type { Pod } from '@kubelab/api';
 import { blame, type Suspect } from './blame.js';
 import type { Evidence, ObjectChange } from './contract.js';
 import { refOf } from './findings.js';
-import { configEditSuspects } from './settings.js';
-import { nameOf } from './words.js';
+import { configEditSuspects } from './config-edit-suspects.js';
+import { nameOf } from './formatting.js';
 import { findSpecOwner } from './workload-state.js';
 
 const objectsMax = 20;

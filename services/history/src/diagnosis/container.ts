@@ -7,7 +7,7 @@ import { diagnoseConfigError } from './missing.js';
 import { startupGraceMs } from './on-time.js';
 import { targetPortOf } from './ports.js';
 import { type ContainerCase, explainProgramFailure } from './program-failure.js';
-import { configEditSuspects } from './settings.js';
+import { configEditSuspects } from './config-edit-suspects.js';
 import { controllerOf } from './workload-state.js';
 
 /**

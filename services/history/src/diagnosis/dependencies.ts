@@ -7,7 +7,7 @@ import { countReadyEndpoints } from './endpoints.js';
 import { conditionOf, createFinding, refOf, timeOf } from './findings.js';
 import { timingToleranceMs, getSocketSample } from './observed-traffic.js';
 import { diagnoseDenial } from './policies.js';
-import { kubectlArgsOf, nameOf } from './words.js';
+import { kubectlArgsOf, nameOf } from './formatting.js';
 import { isKind, selects } from './workload-state.js';
 
 const dependenciesMax = 10;

@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import type { Finding } from './contract.js';
 import { createFinding, markExpected, refOf } from './findings.js';
-import { kubectlArgsOf } from './words.js';
+import { kubectlArgsOf } from './formatting.js';
 import { podCountsOf, type Workload } from './workload-state.js';
 
 /* Diagnoses StatefulSet and DaemonSet rollouts that do not continue without manual action. */

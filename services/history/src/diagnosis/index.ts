@@ -29,7 +29,7 @@ export {
 } from './observed-traffic.js';
 export { diagnoseDenial } from './policies.js';
 export { hasOldValue } from './program-failure.js';
-export { backendsOf, hasOtherController, findBackendPort } from './routes.js';
+export { backendsOf, hasOtherController, findBackendPort } from './ingress-backends.js';
 export { withStrandedClients } from './stranded-clients.js';
-export { formatAction, pluralize, formatFieldChanges, kubectlArgsOf, nameOf, suggestRemedy } from './words.js';
+export { formatAction, pluralize, formatFieldChanges, kubectlArgsOf, nameOf, suggestRemedy } from './formatting.js';
 export { controllerOf, isKind, selects, findSpecOwner } from './workload-state.js';

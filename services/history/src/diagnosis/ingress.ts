@@ -3,7 +3,7 @@ import { blame } from './blame.js';
 import type { Evidence, Finding, Ref } from './contract.js';
 import { prependSymptom, createFinding, get, refOf } from './findings.js';
 import { diagnoseMissing } from './missing.js';
-import { backendsOf, hasOtherController, hasPort, findBackendPort } from './routes.js';
+import { backendsOf, hasOtherController, hasPort, findBackendPort } from './ingress-backends.js';
 import { diagnoseService } from './service.js';
 
 /** A controller has this long to publish the address of an Ingress that has moved to its class. */

@@ -14,7 +14,7 @@ import {
   trafficAgeMaxMs,
   trafficOfPort,
 } from './observed-traffic.js';
-import { configEditSuspects } from './settings.js';
+import { configEditSuspects } from './config-edit-suspects.js';
 import { isKind, findSpecOwner } from './workload-state.js';
 
 /**

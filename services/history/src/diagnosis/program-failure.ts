@@ -3,7 +3,7 @@ import { blame, markCircumstantial, mentionsChange } from './blame.js';
 import type { Evidence, FieldChange, Finding, ObjectChange, Ref } from './contract.js';
 import { diagnoseDependencies } from './dependencies.js';
 import { createFinding, appendProbableCause, refOf, timeOf } from './findings.js';
-import { kubectlArgsOf, nameOf } from './words.js';
+import { kubectlArgsOf, nameOf } from './formatting.js';
 import { findSpecOwner } from './workload-state.js';
 
 /** The input for diagnosing one container. */

@@ -3,7 +3,7 @@ import { isFinished } from '@kubelab/network-policy';
 import type { Evidence, Finding } from './contract.js';
 import { conditionOf, createFinding, refOf, timeOf, latestWarning } from './findings.js';
 import { stillExceedsQuota } from './quota.js';
-import { blameAdmissionError } from './refusal.js';
+import { blameAdmissionError } from './admission-errors.js';
 import { controllerOf, podCountsOf, isKind, findSpecOwner, type Workload } from './workload-state.js';
 
 /** Explains why one of the controllers that own the pods cannot create more. */

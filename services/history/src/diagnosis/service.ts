@@ -1,7 +1,7 @@
 import type { Service, ServicePort } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import { isFinished } from '@kubelab/network-policy';
-import { diagnoseExternalName } from './alias.js';
+import { diagnoseExternalName } from './external-name.js';
 import { blame, type Suspect } from './blame.js';
 import type { Evidence, Finding, ObjectChange, Traffic } from './contract.js';
 import { countReadyEndpoints, serviceKeyOf } from './endpoints.js';
@@ -16,9 +16,9 @@ import {
 } from './observed-traffic.js';
 import { diagnosePolicies } from './policies.js';
 import { diagnoseClosedPort, diagnoseTargetPort, type ServiceCase } from './ports.js';
-import { backendsOf, hasPort, findBackendPort } from './routes.js';
+import { backendsOf, hasPort, findBackendPort } from './ingress-backends.js';
 import { diagnoseSelection } from './selection.js';
-import { pluralize } from './words.js';
+import { pluralize } from './formatting.js';
 import { controllerOf, isKind, isReady, selects } from './workload-state.js';
 
 /**

@@ -5,7 +5,7 @@ import { prependSymptom, conditionOf, createFinding, markExpected, refOf, timeOf
 import { diagnoseStrategy, withStuckPodAdvice } from './held-rollout.js';
 import { isRecentlyCreated } from './on-time.js';
 import { diagnosePods } from './pod.js';
-import { blameAdmissionError } from './refusal.js';
+import { blameAdmissionError } from './admission-errors.js';
 import { diagnoseRejectedPods, diagnoseRejectedReplicaSet } from './rejected-creation.js';
 import {
   controllerOf,

@@ -1,7 +1,7 @@
 import type { Step } from '@kubelab/telemetry';
 import type { RecorderContext } from '../recorder.js';
 import { heartbeatIntervalMs, type LastRun } from './last-run.js';
-import { signalCausesOf } from './model/guesses.js';
+import { signalCausesOf } from './model/fallback-causes.js';
 import { componentKindOf } from './model/names.js';
 import { detectionMs } from './model/tolerances.js';
 

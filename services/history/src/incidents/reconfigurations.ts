@@ -2,7 +2,7 @@ import type { Step } from '@kubelab/telemetry';
 import { createSerialQueue } from '@kubelab/world/helpers';
 import type { RecorderContext } from '../recorder.js';
 import type { RecordStep } from './downtime.js';
-import { fallbackCause } from './model/guesses.js';
+import { fallbackCause } from './model/fallback-causes.js';
 import { longestTimeoutMs } from './model/tolerances.js';
 
 /**

@@ -7,7 +7,7 @@ import { readNumber, readPeriod } from '../request-fields.js';
 import { parseLines } from '../storage/block.js';
 import type { SegmentLog } from '../storage/segment-log.js';
 import { IncidentArchive, isOpen } from './archive.js';
-import { IncidentUpdater } from './chronicle.js';
+import { IncidentUpdater } from './incident-updater.js';
 import { FreshnessMeter } from './freshness.js';
 import { resolveLastIncident } from './last-incident.js';
 import { isComponentKind } from './model/names.js';

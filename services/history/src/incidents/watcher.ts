@@ -4,9 +4,9 @@ import { waitForAbort, type Timer } from '@kubelab/world';
 import type { RecorderContext, Source } from '../recorder.js';
 import { DowntimeDetector, type ExitStep, type RecordStep } from './downtime.js';
 import { startRunTracking } from './last-run.js';
-import { fallbackCause, signalCausesOf } from './model/guesses.js';
+import { fallbackCause, signalCausesOf } from './model/fallback-causes.js';
 import { recordReconfigurations } from './reconfigurations.js';
-import { IsolationRecorder } from './self-isolation.js';
+import { IsolationRecorder } from './isolation-recorder.js';
 
 /**
  * An unresponsive component is recorded after this delay, during which history-0 determines whether it is

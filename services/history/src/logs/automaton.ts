@@ -1,7 +1,7 @@
 import { linePrefixBytes } from '@kubelab/history/container-logs';
 import { RE2JS } from 're2js';
 import { newline } from './lines.js';
-import type { TimeSlicer } from './pace.js';
+import type { TimeSlicer } from './time-slicer.js';
 
 /** With more states than this the table is cleared. */
 const statesMax = 512;

@@ -1,7 +1,7 @@
 import type { LogLine } from '@kubelab/history/logs';
 import type { Block } from '../storage/block.js';
 import { type LinesHead, lineAt, type Origin } from './lines.js';
-import { jsonBytes, type PageLimits } from './newest.js';
+import { jsonBytes, type PageLimits } from './newest-lines.js';
 import type { Scanner } from './scanner.js';
 import type { LogOffset, LogPart, LogStore } from './store.js';
 

@@ -4,7 +4,7 @@ import { WireError } from '@kubelab/wire';
 import { RE2JSSyntaxException } from 're2js';
 import { Automaton } from './automaton.js';
 import { newline } from './lines.js';
-import type { TimeSlicer } from './pace.js';
+import type { TimeSlicer } from './time-slicer.js';
 
 /**
  * Searches a block of stored log lines from the line at offset `from`. Returns the byte offsets of the

@@ -1,6 +1,6 @@
 import type { Block } from '../storage/block.js';
 import { type LinesHead, newline, type Origin, timeAt } from './lines.js';
-import type { TimeSlicer } from './pace.js';
+import type { TimeSlicer } from './time-slicer.js';
 import type { Selection } from './selection.js';
 
 /** The origin cache is cleared when its keys have this many characters in total. */

@@ -3,7 +3,7 @@
 
 import type { Finding, Ref, Traffic } from '../diagnosis/contract.js';
 import { keepsFailing, timingToleranceMs, trafficAgeMaxMs } from '../diagnosis/observed-traffic.js';
-import { nameOf } from '../diagnosis/words.js';
+import { nameOf } from '../diagnosis/formatting.js';
 import type { Outage } from './outage-steps.js';
 
 /** Starting pods may take this long, if no client is known to wait for them. */

@@ -3,7 +3,7 @@
 
 import type { Step, StepCause, Subject } from '@kubelab/telemetry';
 import type { Finding, CauseLink, ObjectChange, Ref } from '../diagnosis/contract.js';
-import { formatAction, formatFieldChanges, kubectlArgsOf, nameOf, suggestRemedy } from '../diagnosis/words.js';
+import { formatAction, formatFieldChanges, kubectlArgsOf, nameOf, suggestRemedy } from '../diagnosis/formatting.js';
 
 export function subjectOf({ kind, namespace, name }: Ref): Subject {
   return `${kind.toLowerCase()}/${namespace}/${name}`;

@@ -20,7 +20,7 @@ import {
   handleDeniedDnsQueries,
   handleEndpointChange,
   handleObjectUpdate,
-} from './news.js';
+} from './update-handlers.js';
 import { ObjectFeed } from './object-feed.js';
 import { type OutageRecord, OutageWatch } from './outage-watch.js';
 import { trackReachability } from './reachability.js';

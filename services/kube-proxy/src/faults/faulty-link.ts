@@ -1,8 +1,8 @@
 import type { World } from '@kubelab/world';
-import { isLocalClient, type ProxiedConnection } from '../policy/permits.js';
+import { isLocalClient, type ProxiedConnection } from '../policy/policy-check.js';
 import type { SocketOwners } from '../policy/socket-owners.adapter.js';
 import type { Link, TrafficDirection } from '../proxy/link.js';
-import type { PacketDelayQueue } from './late-datagrams.js';
+import type { PacketDelayQueue } from './packet-delay-queue.js';
 import type { ActivePodFault } from './selected-pods.js';
 import type { Path, Transfer } from './shaper.js';
 

@@ -4,7 +4,7 @@ import { runNetworkCommand } from '../nftables/command.js';
 import { type RemovalWatcher, TableWriter } from '../nftables/table-writer.js';
 import { DelayDevice } from './delay-device.js';
 import { chainNameOf, buildDeliveryTable, buildFaultTable, slotMask } from './fault-tables.js';
-import type { PacketDelayQueue } from './late-datagrams.js';
+import type { PacketDelayQueue } from './packet-delay-queue.js';
 import { openPacketRelay, type PacketRelay } from './packet-relay.adapter.js';
 import type { ActivePodFault } from './selected-pods.js';
 

@@ -7,11 +7,11 @@ import type { Telemetry } from '@kubelab/telemetry';
 import type { WireService } from '@kubelab/wire';
 import type { Timer, World } from '@kubelab/world';
 import { hasPodNetworks } from '../policy/node-policies.js';
-import type { ProxiedConnection } from '../policy/permits.js';
+import type { ProxiedConnection } from '../policy/policy-check.js';
 import { SocketOwners } from '../policy/socket-owners.adapter.js';
 import type { OpenLink } from '../proxy/link.js';
 import { FaultyLink, type LinkDependencies } from './faulty-link.js';
-import { PacketDelayQueue } from './late-datagrams.js';
+import { PacketDelayQueue } from './packet-delay-queue.js';
 import { PacketFaults } from './packet-faults.js';
 import { ActivePodFault } from './selected-pods.js';
 

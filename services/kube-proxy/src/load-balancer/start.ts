@@ -15,11 +15,11 @@ import { ConnectionCounter, HopRecorder } from '@kubelab/telemetry/connections';
 import { currentValueOf, type MaybeLive, onChange, serveWire } from '@kubelab/wire';
 import type { Address, World } from '@kubelab/world';
 import { ClusterNodes } from '../cluster-nodes.js';
-import { StallPropagator } from '../proxy/silence-mirror.adapter.js';
+import { StallPropagator } from '../proxy/stall-propagator.adapter.js';
 import { TcpProxy } from '../proxy/tcp-proxy.adapter.js';
 import { buildBalancerListeners, type ListenersInput, selectTargetNodes } from './listeners.js';
 import { type HealthPorts, NodeHealth } from './node-health.js';
-import { publishedPortsController } from './notice-controller.js';
+import { publishedPortsController } from './published-ports-controller.js';
 import type { PublishedPorts } from './published-ports.js';
 
 /** Changes within this time are applied together. */

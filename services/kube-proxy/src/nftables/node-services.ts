@@ -4,7 +4,7 @@ import { packetFilterCondition, serviceTableName } from '@kubelab/network-policy
 import type { Telemetry } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { hostCidrs } from '../node-hosts.js';
-import { topologyOf } from '../rules/places.js';
+import { topologyOf } from '../rules/topology.js';
 import { type DesiredListener, desiredListeners, type RulesInput } from '../rules/rules.js';
 import { KernelServices } from './kernel-services.js';
 import { isInKernel } from './service-table.js';

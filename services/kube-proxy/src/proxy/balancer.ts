@@ -1,5 +1,5 @@
 import type { World } from '@kubelab/world';
-import { backendsFor, preferredBackendsFor } from '../rules/choice.js';
+import { backendsFor, preferredBackendsFor } from '../rules/client-backends.js';
 import type { Backend } from '../rules/endpoints.js';
 import type { DesiredListener } from '../rules/rules.js';
 

@@ -1,4 +1,4 @@
-import type { ProxiedConnection } from '../policy/permits.js';
+import type { ProxiedConnection } from '../policy/policy-check.js';
 
 export type TrafficDirection = 'toBackend' | 'toClient';
 

@@ -5,11 +5,11 @@ import {
   socketText,
 } from '@kubelab/telemetry/connections';
 import type { Timer, Timers } from '@kubelab/world';
-import type { ProxiedConnection } from '../policy/permits.js';
+import type { ProxiedConnection } from '../policy/policy-check.js';
 import type { Backend } from '../rules/endpoints.js';
 import { DelayLine } from './delay-line.js';
 import type { Link, OpenLink, TrafficDirection } from './link.js';
-import type { MonitoredConnection, StallPropagator } from './silence-mirror.adapter.js';
+import type { MonitoredConnection, StallPropagator } from './stall-propagator.adapter.js';
 import type { ConnectStream, StreamReader, TcpStream } from './tcp-stream.js';
 
 const connectTimeoutMs = 2_000;

@@ -7,9 +7,9 @@ import {
   socketText,
 } from '@kubelab/telemetry/connections';
 import type { World } from '@kubelab/world';
-import type { PolicyCheck } from '../policy/permits.js';
+import type { PolicyCheck } from '../policy/policy-check.js';
 import type { ProxySpans } from '../proxy-spans.js';
-import { hasBackends } from '../rules/choice.js';
+import { hasBackends } from '../rules/client-backends.js';
 import type { Backend } from '../rules/endpoints.js';
 import type { DesiredListener } from '../rules/rules.js';
 import { Balancer } from './balancer.js';
@@ -18,7 +18,7 @@ import { type ConnectionCounts, registerConnectionMetrics } from './connection-m
 import type { OpenLink } from './link.js';
 import { requireListeningBackend } from './listening.adapter.js';
 import type { Neighbours } from './neighbours.js';
-import type { StallPropagator } from './silence-mirror.adapter.js';
+import type { StallPropagator } from './stall-propagator.adapter.js';
 import { describeConnection, TcpConnection, type TcpConnectionOptions } from './tcp-connection.js';
 import type { TcpStream } from './tcp-stream.js';
 import { acceptStreams, connectStream } from './tcp-streams.adapter.js';

@@ -15,7 +15,7 @@ import {
   type PortEndpoints,
   selectPortEndpoints,
 } from './endpoints.js';
-import { type ClientTopology, hasHints, hasLocalTrafficPolicy } from './places.js';
+import { type ClientTopology, hasHints, hasLocalTrafficPolicy } from './topology.js';
 
 export interface SourceBackends {
   readonly sources: readonly Cidr[];

@@ -24,7 +24,7 @@ import { type Driver, Drivers, type PluginSockets } from './drivers.js';
 import { expandIfNeeded } from './expand.js';
 import { publishDrivers, reportVolumesInUse } from './node-report.js';
 import { csiPaths } from './paths.js';
-import { type MountRecord, MountRecords, removeUnmounted } from './records.js';
+import { type MountRecord, MountRecords, removeUnmounted } from './mount-records.js';
 import {
   type CsiSource,
   capabilityOf,
@@ -33,7 +33,7 @@ import {
   fetchSecretData,
   sourceOf,
 } from './requests.js';
-import { KeyedMutex } from './turns.js';
+import { KeyedMutex } from './keyed-mutex.js';
 
 /** The initial back-off after a plugin fails to register. It doubles up to `scanRetryMaxMs`. */
 const scanRetryMinMs = 100;

@@ -6,7 +6,7 @@ import { listExecPids } from '../runtime/process/exec.js';
 import { listFolder, readRecord, writeRecord } from '../runtime/process/files.js';
 import { type ProcessRow, readProcessTable } from '../runtime/process/proc.adapter.js';
 import { processTreeOf } from '../runtime/process/stats.js';
-import { readRecordedProcess } from '../runtime/recorded.js';
+import { readRecordedProcess } from '../runtime/recorded-process.js';
 import { namespacesOf } from './namespaces.adapter.js';
 
 /**

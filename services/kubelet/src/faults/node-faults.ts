@@ -5,12 +5,12 @@ import { createSerialQueue } from '@kubelab/world/helpers';
 import { type ProbeClient, socketProbeClient } from '../probes/client.js';
 import { type ContainerRuntime, type PodSandbox, RuntimeError } from '../runtime/cri.js';
 import { writeRecord } from '../runtime/process/files.js';
-import { withOverrides } from '../runtime/with-calls.js';
-import { type Partition, type PartitionNode, probeAddress } from './cut-table.js';
+import { withOverrides } from '../runtime/with-overrides.js';
+import { type Partition, type PartitionNode, probeAddress } from './partition-rules.js';
 import { runSilenceScript, startResets } from './dead-node.js';
 import { type FaultFile, faultFileOf, readFaultFile } from './fault-file.js';
 import { Freezer } from './freezer.js';
-import { PartitionTable, runTool } from './packet-cuts.js';
+import { PartitionTable, runTool } from './partition-table.js';
 
 export interface NodeFaultsOptions extends PartitionNode {
   readonly world: World;

@@ -3,7 +3,7 @@ import { type Client, Informer, renewNodeLease } from '@kubelab/client';
 import type { Logger } from '@kubelab/telemetry';
 import type { World } from '@kubelab/world';
 import { nodeLabels } from '../node/labels.js';
-import { hollowDomain } from '../runtime/hollow/life.js';
+import { hollowDomain } from '../runtime/hollow/lifecycle.js';
 import type { TimingWheel } from '../runtime/hollow/timing-wheel.js';
 
 /** Kubernetes' intervals: the lease is renewed every 10 s; an unchanged status is written every 5 min. */

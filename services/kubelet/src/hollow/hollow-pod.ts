@@ -5,7 +5,7 @@ import {
   readHollowSetting,
   missingImagesAnnotation,
   readyDelayMsOf,
-} from '../runtime/hollow/life.js';
+} from '../runtime/hollow/lifecycle.js';
 import { annotationsWithRules, type ParsedRule } from './pod-rules.js';
 
 const defaultRunDuration = '1s';

@@ -6,7 +6,7 @@ import { parsePeriodMs } from '@kubelab/world/duration';
 import type { Backoff } from '../pod/containers/backoff.js';
 import { PodManager } from '../pod/manager.js';
 import type { Allocatable } from '../pod/sources/env.js';
-import { readHollowSetting } from '../runtime/hollow/life.js';
+import { readHollowSetting } from '../runtime/hollow/lifecycle.js';
 import { HollowRuntime } from '../runtime/hollow/runtime.js';
 import type { TimingWheel, WheelEntry } from '../runtime/hollow/timing-wheel.js';
 import type { UsageReport } from '../stats/snapshot.js';

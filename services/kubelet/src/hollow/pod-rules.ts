@@ -17,7 +17,7 @@ import {
 } from '@kubelab/api';
 import { UserFileError } from '@kubelab/world';
 import { parsePeriodMs } from '@kubelab/world/duration';
-import { type Annotations, hollowDomain, readHollowSetting } from '../runtime/hollow/life.js';
+import { type Annotations, hollowDomain, readHollowSetting } from '../runtime/hollow/lifecycle.js';
 
 /** The maximum number of rules in one list. */
 const rulesMax = 200;

@@ -13,13 +13,13 @@ import { Backoff } from '../pod/containers/backoff.js';
 import { RuntimeError } from '../runtime/cri.js';
 import { noProcessMessage } from '../runtime/hollow/runtime.js';
 import { TimingWheel } from '../runtime/hollow/timing-wheel.js';
-import { httpEndpointHandler } from '../streaming/pages.js';
+import { httpEndpointHandler } from '../streaming/http-endpoints.js';
 import { serveSession } from '../streaming/session.js';
 import { boundedTransport } from './bounded-transport.js';
 import { createHollowLogHandler } from './hollow-logs.js';
 import { HollowNodes, type HollowNodesOptions, hollowNodeSpecs } from './hollow-nodes.js';
 import { HollowPods } from './hollow-pods.js';
-import { requireApiserver } from './only-apiservers.js';
+import { requireApiserver } from './require-apiserver.js';
 
 /**
  * Limit of concurrent writes for pods; writes of leases do not count. An apiserver accepts 200 concurrent

@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import type { Logger } from '@kubelab/telemetry';
 import type { Timer, World } from '@kubelab/world';
-import { diskUse } from '../machine/disk-use.adapter.js';
+import { diskUse } from '../machine/disk-usage.adapter.js';
 import { readMachineUsage } from '../machine/machine.adapter.js';
 import type { PodSyncLoop } from '../pod/sync-loop.js';
 import { emptyDirPathOf } from '../pod/volumes/empty-dir.adapter.js';

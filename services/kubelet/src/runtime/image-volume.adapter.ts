@@ -2,7 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { cp, lstat, realpath } from 'node:fs/promises';
 import { messageOf } from '@kubelab/world/helpers';
 import { type Mount, RuntimeError } from './cri.js';
-import { hostPathInRoot } from './namespace/image/within.adapter.js';
+import { hostPathInRoot } from './namespace/image/rootfs-paths.adapter.js';
 import type { Image, ImageCatalogue } from './process/images.js';
 
 const mountError = (reference: string, reason: string) =>

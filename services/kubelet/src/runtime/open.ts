@@ -17,11 +17,11 @@ import { nodeResourceNames } from './namespace/records.js';
 import { NamespaceRuntime } from './namespace/runtime.js';
 import { hasIdsForPods } from './namespace/user-namespace.js';
 import { PodAddresses } from './pod-addresses.js';
-import type { DnsServers } from './process/names.js';
+import type { DnsServers } from './process/pod-dns.js';
 import type { NetworkMode } from './process/network.js';
 import { ProcessRuntime, type ProcessRuntimeOptions } from './process/runtime.js';
 import { openRemoteNode } from './remote/node.js';
-import type { NodeIpv6Config } from './second-family.js';
+import type { NodeIpv6Config } from './dual-stack.js';
 
 export interface RuntimeOptions {
   readonly world: World;

@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import type { World } from '@kubelab/world';
-import { diskUse } from '../machine/disk-use.adapter.js';
+import { diskUse } from '../machine/disk-usage.adapter.js';
 import { type Hardware, readHardware } from '../machine/hardware.adapter.js';
 import type { Machine } from '../machine/machine.adapter.js';
 import type { ContainerStatus } from '../runtime/cri.js';
-import { type CadvisorContainer, type CadvisorNetwork, formatCadvisorMetrics } from './cadvisor-page.js';
+import { type CadvisorContainer, type CadvisorNetwork, formatCadvisorMetrics } from './cadvisor-metrics.js';
 import { createPodTrafficReader, type NetworkDependencies } from './networks.js';
 
 /** Folders are measured once a minute, as in cAdvisor, because that visits all their files. */

@@ -6,7 +6,7 @@ import type { Logger } from '@kubelab/telemetry';
 import { DiskError, type World } from '@kubelab/world';
 import { type ContainerRuntime, type ContainerStatus, RuntimeError } from '../runtime/cri.js';
 import { readRecord, writeRecord } from '../runtime/process/files.js';
-import { withOverrides } from '../runtime/with-calls.js';
+import { withOverrides } from '../runtime/with-overrides.js';
 import { describePod } from './log-origin.js';
 import { type ContainerLog, originPath, RemovedLogs } from './removed-logs.js';
 

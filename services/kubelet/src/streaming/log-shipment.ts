@@ -8,7 +8,7 @@ import type { Logger } from '@kubelab/telemetry';
 import { noBytes, type WireService, type WireStream } from '@kubelab/wire';
 import { DiskError, type Timer, type World } from '@kubelab/world';
 import { LineJoiner } from '../log/line-joiner.js';
-import { readLogChunk } from '../log/read-step.js';
+import { readLogChunk } from '../log/read-chunk.js';
 import type { WatchOnce } from '../log/watch.adapter.js';
 import type { LogCatalogue } from './log-catalogue.js';
 import type { ContainerLog } from './removed-logs.js';

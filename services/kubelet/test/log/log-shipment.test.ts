@@ -8,7 +8,7 @@ import t from 'tap';
 import { encodeEntries, type LogStream, formatLogTime } from '../../src/log/entry.js';
 import { LineJoiner, lineBytesMax } from '../../src/log/line-joiner.js';
 import { removePart } from '../../src/log/parts.js';
-import { readLogChunk } from '../../src/log/read-step.js';
+import { readLogChunk } from '../../src/log/read-chunk.js';
 import { watchOnce } from '../../src/log/watch.adapter.js';
 import { describePod } from '../../src/streaming/log-origin.js';
 import { createLogShipmentService, type ShipmentDependencies } from '../../src/streaming/log-shipment.js';

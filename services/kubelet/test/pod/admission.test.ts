@@ -3,7 +3,7 @@ import { Client } from '@kubelab/client';
 import t from 'tap';
 import { Admission } from '../../src/pod/admission/admission.js';
 import { Allocations } from '../../src/pod/admission/resize.js';
-import type { PodSyncState } from '../../src/pod/memory.js';
+import type { PodSyncState } from '../../src/pod/sync-state.js';
 import { type VirtualKubelet, virtualKubelet } from '../virtual-kubelet.js';
 
 /** Tests kubelet admission, which rejects pods that are assigned to a node that cannot run them. */

@@ -3,7 +3,7 @@ import t from 'tap';
 import { formatGoDuration } from '../../src/pod/spec.js';
 import { type ContainerView, computePodStatus, statusPatch } from '../../src/pod/status/status.js';
 import type { ContainerStatus } from '../../src/runtime/cri.js';
-import { podIpv6Address } from '../../src/runtime/second-family.js';
+import { podIpv6Address } from '../../src/runtime/dual-stack.js';
 
 /** Golden statuses: the output of `kubectl get pod -o yaml` for each state of a pod. */
 const secondMs = 1_000;

@@ -7,7 +7,7 @@ import { propertiesOf } from '@kubelab/world/helpers';
 import { readLogTail } from '../../src/log/reader.js';
 import type { CommandStreams, ContainerRuntime } from '../../src/runtime/cri.js';
 import { stopLogWriter } from '../../src/runtime/log-writer.js';
-import { tearDownNamespaceNode } from '../../src/runtime/namespace/end-node.js';
+import { tearDownNamespaceNode } from '../../src/runtime/namespace/tear-down.js';
 import { NamespaceRuntime } from '../../src/runtime/namespace/runtime.js';
 import { ProcessRuntime } from '../../src/runtime/process/runtime.js';
 import { RemoteRuntime } from '../../src/runtime/remote/runtime.js';

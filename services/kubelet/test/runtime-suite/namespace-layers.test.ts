@@ -26,7 +26,7 @@ import {
   assertMountPoints,
   hostPathInRoot,
   readTextInRoot,
-} from '../../src/runtime/namespace/image/within.adapter.js';
+} from '../../src/runtime/namespace/image/rootfs-paths.adapter.js';
 import { world } from './harness.js';
 import { type TarMember, tarArchive } from './tar-archive.js';
 

@@ -23,7 +23,7 @@ import {
 } from '../../src/runtime/namespace/network/pod-network.js';
 import { nodeResourceNames } from '../../src/runtime/namespace/records.js';
 import { killGroup } from '../../src/runtime/namespace/sandbox.js';
-import { readRecordedProcess } from '../../src/runtime/recorded.js';
+import { readRecordedProcess } from '../../src/runtime/recorded-process.js';
 import { TestNode, scriptContainer, TestPod, world } from './harness.js';
 import { enableForwardingScript } from './network-lab.js';
 import { writeOciLayout } from './oci-layout.js';

@@ -10,15 +10,15 @@ import { confinement } from './behaviours/confinement.js';
 import { fileBehaviours } from './behaviours/files.js';
 import { imageSettings } from './behaviours/image-settings.js';
 import { isolationBehaviours } from './behaviours/isolation.js';
-import { lifecycleBehaviours } from './behaviours/life.js';
+import { lifecycleBehaviours } from './behaviours/lifecycle.js';
 import { limitBehaviours } from './behaviours/limits.js';
-import { volumeOwnership } from './behaviours/owners.js';
+import { volumeOwnership } from './behaviours/volume-ownership.js';
 import { processBehaviours } from './behaviours/processes.js';
 import { podSettingBehaviours } from './behaviours/settings.js';
 import { usageBehaviours } from './behaviours/usage.js';
 import { hasContainerd } from './containerd.js';
 import { TestNode, type RuntimeUnderTest, world } from './harness.js';
-import { nodeFacilities } from './node-services.js';
+import { nodeFacilities } from './node-facilities.js';
 import { skipCgroupTests } from './without-cgroups.js';
 
 /**

@@ -44,7 +44,7 @@ const runInMountNamespace = async (text: string) => {
   const quotedModuleUrl = (path: string) => JSON.stringify(new URL(path, import.meta.url));
   const imports = `
     import { createRealWorld } from ${JSON.stringify(import.meta.resolve('@kubelab/world'))};
-    import { diskUse } from ${quotedModuleUrl('../../src/machine/disk-use.adapter.js')};
+    import { diskUse } from ${quotedModuleUrl('../../src/machine/disk-usage.adapter.js')};
     import { endRemoteNode } from ${quotedModuleUrl('../../src/runtime/remote/node.js')};
     import { RemoteRuntime } from ${quotedModuleUrl('../../src/runtime/remote/runtime.js')};
     import { serveCri } from ${quotedModuleUrl('fake-cri.js')};

@@ -7,7 +7,7 @@ import { readMachine } from '../../src/machine/machine.adapter.js';
 import type { ContainerRuntime, ContainerStatus } from '../../src/runtime/cri.js';
 import { findNamespaceRuntimeProblems } from '../../src/runtime/namespace/host/preflight.js';
 import { openRuntime } from '../../src/runtime/open.js';
-import { readRecordedProcess } from '../../src/runtime/recorded.js';
+import { readRecordedProcess } from '../../src/runtime/recorded-process.js';
 import {
   eventually,
   freshDirectory,

@@ -5,7 +5,7 @@ import { filePrograms } from './files.js';
 import { filterPrograms } from './filters.js';
 import { httpClients } from './http-clients.js';
 import { jq, yq } from './jq.js';
-import { systemInfoPrograms } from './machine-facts.js';
+import { systemInfoPrograms } from './system-info.js';
 import { networkTools } from './network-tools.js';
 import { openssl } from './openssl/openssl.js';
 import { commandRunners } from './runners.js';

@@ -3,7 +3,7 @@ import { type Container, matchesSelector, type Probe } from '@kubelab/api';
 import type { ObjectId, WorkloadRecord } from '../evidence/contract.js';
 import type { Cause, Change } from './contract.js';
 import { type Row, slowestRequestSeconds } from './row.js';
-import { graceSeconds, hasPersistentVolume, preStopSeconds, findServingContainer, statefulReason } from './settings.js';
+import { graceSeconds, hasPersistentVolume, preStopSeconds, findServingContainer, statefulReason } from './workload-settings.js';
 import { dependenciesOf, servicesOf } from './timeline.js';
 
 export const hostnameKey = 'kubernetes.io/hostname';

@@ -27,7 +27,7 @@ import {
 } from '@kubelab/chaos-engine/scenario';
 import { type Disk, parseUserFile, readUserBytes, UserFileError } from '@kubelab/world';
 import { valueAt } from '@kubelab/world/helpers';
-import { detectSource, listManifestFiles } from '../install/layout.js';
+import { detectSource, listManifestFiles } from '../install/manifest-source.js';
 import { existingPath, optionalItems, stringOf, type TestFolder } from './values.js';
 
 const chartFields = ['chart', 'release', 'values', 'set'];

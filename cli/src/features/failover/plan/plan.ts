@@ -9,7 +9,7 @@ import { shellQuote, UsageError } from '@kubelab/terminal';
 import { UserFileError } from '@kubelab/world';
 import { exitCodes } from '../contract.js';
 import { builtInKind, type ManifestContext, readObjects } from '../file/manifests.js';
-import type { ManifestSource } from '../install/layout.js';
+import type { ManifestSource } from '../install/manifest-source.js';
 import { withDefaultNamespace, isWorkload, titleOf } from '../install/objects.js';
 import { objectsWithoutCrd } from '../install/unknown-kinds.js';
 import { chooseEntry } from './entry.js';

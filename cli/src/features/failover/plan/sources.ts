@@ -9,7 +9,7 @@ import {
   kustomizationFile,
   type ManifestSource,
   listManifestFiles,
-} from '../install/layout.js';
+} from '../install/manifest-source.js';
 import { isWorkload } from '../install/objects.js';
 
 /** These limits also stop a cycle of symbolic links. */

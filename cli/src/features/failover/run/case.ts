@@ -11,7 +11,7 @@ import { detectionNotes, judgeData, judgeOperations } from '../rules/judge.js';
 import { RuleFailure } from '../rules/rule-failure.js';
 import { pollUntilClear, type Session, TestFailure } from '../session.js';
 import { applicationObstacle, chooseClientNode, listWorkloadPods } from './application.js';
-import { FaultPhase } from './exercise.js';
+import { FaultPhase } from './fault-phase.js';
 import { recordFailures, emptyFindings, healingNotes, unexpectedValueNotes, unnoticedMisses } from './findings.js';
 import type { Installation } from './installation.js';
 import { restoreApplication } from './restore.js';

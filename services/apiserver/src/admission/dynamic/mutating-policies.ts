@@ -13,7 +13,7 @@ import {
 import { fromJson } from '@kubelab/api/cel';
 import type { AdmissionPlugin, Attributes, PluginDependencies } from '../contract.js';
 import { mutatingPolicyBindingKind, mutatingPolicyKind } from '../kinds.js';
-import { nameForError } from '../shown-name.js';
+import { nameForError } from '../name-for-error.js';
 import { type PolicyMatch, BoundPolicies } from './bound-policies.js';
 import { convertObject } from './equivalents.js';
 import { type CelVariables, ExpressionError } from './expressions.js';

@@ -26,13 +26,13 @@ import type {
   ReviewedAttributes,
 } from '../contract.js';
 import { mutatingWebhookKind, validatingWebhookKind } from '../kinds.js';
-import { nameForError } from '../shown-name.js';
+import { nameForError } from '../name-for-error.js';
 import { convertObject, Equivalents } from './equivalents.js';
 import { authorizerValues, ExpressionError, Expressions } from './expressions.js';
 import { matchRequest } from './match.js';
 import { meetsConditions } from './policy-expressions.js';
 import { replaceContent } from './replace-content.js';
-import { type ReviewResponse, webhookDenial, verifyResponse } from './response.js';
+import { type ReviewResponse, webhookDenial, verifyResponse } from './webhook-response.js';
 import { convertRequestObjects, buildAdmissionRequest, reviewGroup, encodeReview } from './review.js';
 
 type Webhook = ValidatingWebhook | MutatingWebhook;

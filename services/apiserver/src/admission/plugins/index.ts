@@ -1,6 +1,6 @@
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { mutatingPolicies } from '../dynamic/mutating-policies.js';
-import { validatingPolicies } from '../dynamic/policies.js';
+import { validatingPolicies } from '../dynamic/validating-policies.js';
 import { mutatingWebhooks, validatingWebhooks } from '../dynamic/webhooks.js';
 import {
   certificateApproval,

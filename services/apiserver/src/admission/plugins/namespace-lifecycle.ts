@@ -1,7 +1,7 @@
 import { namespaceKind, statusErrors } from '@kubelab/api';
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
-import { nameForError } from '../shown-name.js';
+import { nameForError } from '../name-for-error.js';
 
 /** Namespaces that the apiserver creates. */
 export const systemNamespaces = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];

@@ -2,7 +2,7 @@ import { type Pod, type PriorityClass, podKind, statusErrors } from '@kubelab/ap
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { priorityClassKind } from '../kinds.js';
-import { nameForError } from '../shown-name.js';
+import { nameForError } from '../name-for-error.js';
 
 /**
  * Admission plugin that copies the value of the PriorityClass into the pod, so that the scheduler need not

@@ -13,7 +13,7 @@ import {
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
 import { runtimeClassKind } from '../kinds.js';
-import { nameForError } from '../shown-name.js';
+import { nameForError } from '../name-for-error.js';
 
 /** Copies the overhead, node selector and tolerations of the RuntimeClass into the pod (KEP-688, KEP-894). */
 export function runtimeClass({ storage }: PluginDependencies): AdmissionPlugin {

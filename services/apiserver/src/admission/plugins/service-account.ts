@@ -13,7 +13,7 @@ import {
 import type { Timers } from '@kubelab/world';
 import { Lookup } from '../../storage/lookup.js';
 import type { AdmissionPlugin, PluginDependencies } from '../contract.js';
-import { nameForError } from '../shown-name.js';
+import { nameForError } from '../name-for-error.js';
 import { mountToken } from './token-volume.js';
 
 const defaultAccount = 'default';

@@ -2,7 +2,7 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import { type Secret, secretKind } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { LookUp } from './service-account.js';
-import { invalidToken, type TokenVerifier } from './verdict.js';
+import { invalidToken, type TokenVerifier } from './token-result.js';
 
 const tokenPattern = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
 const defaultGroup = 'system:bootstrappers';

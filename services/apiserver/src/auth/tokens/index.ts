@@ -11,7 +11,7 @@ import type { TokenAuthenticator } from '../authenticate.js';
 import { bootstrapTokenVerifier } from './bootstrap-token.js';
 import { type LookUp, serviceAccountTokenVerifier } from './service-account.js';
 import { type StaticTokens, staticTokenVerifier } from './static-tokens.js';
-import { invalidToken } from './verdict.js';
+import { invalidToken } from './token-result.js';
 
 /** kubeadm's default, which clients in pods expect. */
 export const defaultIssuer = 'https://kubernetes.default.svc.cluster.local';

@@ -21,7 +21,7 @@ import {
 } from '@kubelab/pki/tokens';
 import type { World } from '@kubelab/world';
 import type { UserInfo } from '../../request/scope.js';
-import { audiencesText, invalidToken, type TokenResult, type TokenVerifier } from './verdict.js';
+import { audiencesText, invalidToken, type TokenResult, type TokenVerifier } from './token-result.js';
 
 /** Returns the current object, or undefined if it does not exist. */
 export type LookUp = (

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { UserFileError } from '@kubelab/world';
 import type { UserInfo } from '../../request/scope.js';
-import type { TokenVerifier } from './verdict.js';
+import type { TokenVerifier } from './token-result.js';
 
 /** Users by the SHA-256 of their token. The tokens themselves are not kept in memory. */
 export type StaticTokens = ReadonlyMap<string, UserInfo>;

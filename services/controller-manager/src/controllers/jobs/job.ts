@@ -18,7 +18,7 @@ import {
 import { claimObjects } from '../../common/claim.js';
 import type { ConditionLike } from '../../common/conditions.js';
 import { Expectations } from '../../common/expectations.js';
-import { watchOwnedPods } from '../../common/follow-pods.js';
+import { watchOwnedPods } from '../../common/watch-pods.js';
 import { createPod, deletePods, slowStart } from '../../common/pod-control.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { jobKind } from '../../kinds.js';

@@ -15,7 +15,7 @@ import { timingsOf } from '@kubelab/world';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { EvictionRateLimiter } from './eviction-rates.js';
 import { NodeHeartbeats, resolveNodeTimeouts } from './node-heartbeats.js';
-import { NodeIncidentRecorder } from './node-steps.js';
+import { NodeIncidentRecorder } from './node-incident-recorder.js';
 import { isReadinessNoExecute, computeTaints, unreachableTaintKey } from './node-taints.js';
 
 const conditionTypes = ['Ready', 'MemoryPressure', 'DiskPressure', 'PIDPressure'];

@@ -19,7 +19,7 @@ import { type CallContext, isNamespaceTerminating, keyOf, splitKey, type WorkQue
 import { ignoringNotFound } from '../../common/claim.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { isReady, podAddressOf } from '../../pods.js';
-import { definedEntries, headlessLabel, leaderAnnotation } from './marks.js';
+import { definedEntries, headlessLabel, leaderAnnotation } from './metadata.js';
 import { sortPortsByHash } from './port-order.js';
 import { TriggerTimes, triggerTimeAnnotation } from './trigger-times.js';
 

@@ -22,7 +22,7 @@ import {
   targetRefOf,
   watchServices,
 } from './endpoints.js';
-import { headlessLabel } from './marks.js';
+import { headlessLabel } from './metadata.js';
 import { SliceWriter } from './slice-writer.js';
 import type { EndpointGroup } from './slices-plan.js';
 import { HintEventRecorder, isTopologyAware, topologyOf, withHints } from './topology-hints.js';

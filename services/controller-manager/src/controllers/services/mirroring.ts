@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import { keyOf } from '@kubelab/client';
 import type { Controller } from '../../controller.js';
-import { leaderAnnotation } from './marks.js';
+import { leaderAnnotation } from './metadata.js';
 import { SliceWriter } from './slice-writer.js';
 import type { EndpointGroup } from './slices-plan.js';
 

@@ -17,7 +17,7 @@ import {
 import { ignoringNotFound } from '../../common/claim.js';
 import type { ControllerContext } from '../../controller.js';
 import { controllerReference, isOwnedBy } from '../../owners.js';
-import { definedEntries, headlessLabel, type MetadataMap } from './marks.js';
+import { definedEntries, headlessLabel, type MetadataMap } from './metadata.js';
 import { sortPortsByHash } from './port-order.js';
 import { type EndpointGroup, planSlices } from './slices-plan.js';
 import { triggerTimeAnnotation } from './trigger-times.js';

@@ -11,8 +11,8 @@ import {
 import { type CallContext, type EventInput, keyOf, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
 import { Expectations } from '../../common/expectations.js';
-import { watchOwned, type OwnerType } from '../../common/follow-owned.js';
-import { watchOwnedPods } from '../../common/follow-pods.js';
+import { watchOwned, type OwnerType } from '../../common/watch-owned.js';
+import { watchOwnedPods } from '../../common/watch-pods.js';
 import { burstMax, createPod, deletePods, podFromTemplate, slowStart } from '../../common/pod-control.js';
 import { hashOf, revisionHashLabel, syncRevisions, truncateHistory } from '../../common/revisions.js';
 import type { Controller, ControllerContext } from '../../controller.js';

@@ -9,7 +9,7 @@ import {
 } from '@kubelab/api';
 import { type CallContext, keyOf, type ReconcileResult } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
-import { watchOwned } from '../../common/follow-owned.js';
+import { watchOwned } from '../../common/watch-owned.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf, isOwnedBy } from '../../owners.js';
 import { isFinished } from '../../pods.js';

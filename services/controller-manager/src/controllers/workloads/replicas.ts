@@ -17,7 +17,7 @@ import { claimObjects } from '../../common/claim.js';
 import { isTrue, withCondition } from '../../common/conditions.js';
 import { sortForDeletion } from '../../common/deletion-order.js';
 import { Expectations } from '../../common/expectations.js';
-import { watchOwnedPods } from '../../common/follow-pods.js';
+import { watchOwnedPods } from '../../common/watch-pods.js';
 import { burstMax, createPod, deletePods, podFromTemplate, slowStart } from '../../common/pod-control.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerOf } from '../../owners.js';

@@ -11,7 +11,7 @@ import {
 import { type CallContext, keyOf, type ReconcileResult, type WorkQueue } from '@kubelab/client';
 import { claimObjects } from '../../common/claim.js';
 import { Expectations } from '../../common/expectations.js';
-import { watchOwnedPods } from '../../common/follow-pods.js';
+import { watchOwnedPods } from '../../common/watch-pods.js';
 import { revisionHashLabel, syncRevisions, templateOf, truncateHistory } from '../../common/revisions.js';
 import type { Controller, ControllerContext } from '../../controller.js';
 import { controllerRevisionKind, persistentVolumeClaimKind, statefulSetKind } from '../../kinds.js';

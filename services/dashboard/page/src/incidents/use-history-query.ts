@@ -2,7 +2,7 @@ import { type ReadonlySignal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
-import { queryHistory } from '../past.js';
+import { queryHistory } from '../history-client.js';
 
 const retryMs = 2_000;
 

@@ -6,7 +6,7 @@ import { ChapterLookupContext, Markdown } from './markdown.js';
 import { guidePathSegments, goToGuidePage } from './open-guide.js';
 import { markCompleted } from './progress.js';
 import { PageIndicator, Pager, Slide } from './slide.js';
-import { useIllustration } from './stage.js';
+import { useIllustration } from './illustration.js';
 
 /** Shows a course chapter, one section per page. For example, `/course/NAME/2` shows the second section. */
 export default function ChapterGuide() {

@@ -28,7 +28,7 @@ import {
 import { MaterialLoader } from './material.js';
 import { guidePathSegments } from './open-guide.js';
 import { Callout, Slide } from './slide.js';
-import { useIllustration } from './stage.js';
+import { useIllustration } from './illustration.js';
 import { guideTools } from './steps.js';
 
 /**

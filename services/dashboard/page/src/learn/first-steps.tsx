@@ -4,7 +4,7 @@ import { Markdown } from './markdown.js';
 import { parseChapter } from './model/chapter.js';
 import { guidePathSegments, goToGuidePage } from './open-guide.js';
 import { PageIndicator, Pager, Slide } from './slide.js';
-import { useIllustration } from './stage.js';
+import { useIllustration } from './illustration.js';
 
 const { sections } = parseChapter('first-steps', markdown);
 

@@ -12,7 +12,7 @@ import { MaterialLoader } from './material.js';
 import { type LabRun, type LabSlide, buildSlides } from './model/lab-slides.js';
 import { guidePathSegments } from './open-guide.js';
 import { Callout, Pager, Slide } from './slide.js';
-import { TextWithPartNames, useIllustration } from './stage.js';
+import { TextWithPartNames, useIllustration } from './illustration.js';
 
 /**
  * The side panel of a lab, a guided failure scenario. Shows the introduction or, once the lab has started,

@@ -2,7 +2,7 @@ import { type Grantor, grantTemporarily, type LabSummary, type ScenarioEvent } f
 import { computed, signal } from '@preact/signals';
 import { callComponent, followStream, request } from '../api.js';
 import { onRewind, browserCluster } from '../tab/tab.js';
-import { storedList } from '../ui/stored.js';
+import { storedList } from '../ui/stored-list.js';
 import { announcedLab } from './lab-notice.js';
 import { requestErrorMessage } from './material.js';
 import { type LabRun, buildSlides, applyLabEvent } from './model/lab-slides.js';

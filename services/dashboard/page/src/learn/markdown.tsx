@@ -8,7 +8,7 @@ import { browserCluster } from '../tab/tab.js';
 import { Command } from './command.js';
 import { type Chapter, findDefinition, parseDirectives, isToken, plainText, findSectionIndex } from './model/chapter.js';
 import { findDiagramPart } from './model/part-names.js';
-import { highlightHandlers, PartName, TextWithPartNames } from './stage.js';
+import { highlightHandlers, PartName, TextWithPartNames } from './illustration.js';
 import { guideTools } from './steps.js';
 
 /** Provides the function that looks up a linked chapter by name. An empty name means the current chapter. */

@@ -1,6 +1,6 @@
 import { computed } from '@preact/signals';
 import { navigate, route } from '../router.js';
-import { storedList } from '../ui/stored.js';
+import { storedList } from '../ui/stored-list.js';
 
 /**
  * A guide is a lab, a chapter, an exercise or the first steps. Navigating to a guide's route opens the guide

@@ -1,4 +1,4 @@
-import { storedList } from '../ui/stored.js';
+import { storedList } from '../ui/stored-list.js';
 
 /** The learner's progress, stored in localStorage. */
 type ProgressKind = 'lab' | 'chapter' | 'exercise';

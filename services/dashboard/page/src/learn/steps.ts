@@ -3,7 +3,7 @@
 
 import { hasExpectedResult, splitComment } from '@kubelab/chaos';
 import { computed, type ReadonlySignal, signal } from '@preact/signals';
-import { storedList } from '../ui/stored.js';
+import { storedList } from '../ui/stored-list.js';
 import { type CommandRun, commandsMax, runsUntilInterrupted } from '../workbench/model/transcript.js';
 
 /** The terminal and controls of the in-browser cluster that guides can use. */

@@ -3,7 +3,7 @@ import { useEffect } from 'preact/hooks';
 import { clusterNowMs } from '../cluster-clock.js';
 import { computeServiceReadiness } from '../model/empty-services.js';
 import { useSlices } from '../objects/cluster-feeds.js';
-import { updateActivity } from './happenings.js';
+import { updateActivity } from './activity-feed.js';
 
 /** `NAMESPACE/NAME` of the Services that select pods, and have no ready endpoint. */
 export const emptyServices = signal<readonly string[]>([]);

@@ -6,7 +6,7 @@ import { components } from '../live/live.js';
 import { NamespaceField } from '../objects/parts.js';
 import { session } from '../session.js';
 import { DraftInput } from '../ui/draft-input.js';
-import { toSearchPattern, kindOfSources, type LogViewState, fromSearchPattern } from './model/address.js';
+import { toSearchPattern, kindOfSources, type LogViewState, fromSearchPattern } from './model/view-state.js';
 import { formatLogTime } from './times.js';
 
 interface Props {

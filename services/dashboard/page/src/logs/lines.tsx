@@ -3,11 +3,11 @@ import type { LogLine } from '@kubelab/history/logs';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { clockText } from '../model/format.js';
 import { splitAtMatches } from '../objects/model/log-lines.js';
-import { podLink } from '../objects/places.js';
+import { podLink } from '../objects/links.js';
 import { link } from '../router.js';
 import { session } from '../session.js';
 import { useSize } from '../ui/use-size.js';
-import { applyViewChanges, type LogViewState, logsLink, fromSearchPattern } from './model/address.js';
+import { applyViewChanges, type LogViewState, logsLink, fromSearchPattern } from './model/view-state.js';
 import { formatLogLine, type LogRows } from './model/rows.js';
 
 /** The height of `.o-log-line`. */

@@ -10,7 +10,7 @@ import { Notice } from '../ui/notice.js';
 import { PeriodButtons, SearchField, SourceFilters } from './filters.js';
 import { Histogram } from './histogram.js';
 import { LogLineList } from './lines.js';
-import { applyViewChanges, kindOfSources, type LogViewState, logsLink, parseLogViewState } from './model/address.js';
+import { applyViewChanges, kindOfSources, type LogViewState, logsLink, parseLogViewState } from './model/view-state.js';
 import { useLog } from './use-log.js';
 
 const isFollowing = ({ paused, untilMs }: LogViewState) => paused === undefined && untilMs === undefined;

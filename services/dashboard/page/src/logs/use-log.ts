@@ -3,7 +3,7 @@ import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { ApiError } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
 import { poll } from '../objects/clock.js';
-import { queryHistory } from '../past.js';
+import { queryHistory } from '../history-client.js';
 import { LogReader } from './model/log-reader.js';
 
 const pollMs = 1_000;

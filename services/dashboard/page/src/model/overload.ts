@@ -1,5 +1,5 @@
 import { durationText } from './format.js';
-import type { ActivityEntry } from './happening.js';
+import type { ActivityEntry } from './activity-entry.js';
 
 /** A component that is unresponsive for longer than this has an outage, whose entries are never merged. */
 const delayMsMax = 20_000;

@@ -19,7 +19,7 @@ import {
   splitWords,
 } from './model/table.js';
 import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from './parts.js';
-import { listLink, objectLink } from './places.js';
+import { listLink, objectLink } from './links.js';
 import { useFeed } from './use-feed.js';
 import { VirtualTable } from './virtual-table.js';
 

@@ -19,7 +19,7 @@ import {
 import { bytesText, cpuText, type PodCell } from './model/pods.js';
 import { cordonPatch } from './model/rollout-patches.js';
 import { Age, ErrorNotice, FeedBanner, PodCells, Spinner, ToneLegend } from './parts.js';
-import { objectLink } from './places.js';
+import { objectLink } from './links.js';
 
 /** Sorts `node-2` before `node-10`. */
 const nameCollator = new Intl.Collator('en', { numeric: true });

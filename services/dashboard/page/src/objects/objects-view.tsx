@@ -4,7 +4,7 @@ import { kinds, useKinds } from './discovery.js';
 import { ListView, UnknownKind } from './list-view.js';
 import { findKind, kindKey } from './model/kinds.js';
 import { ObjectView } from './object-view.js';
-import { parseNamespaceSegment } from './places.js';
+import { parseNamespaceSegment } from './links.js';
 
 /**
  * Routes `/objects/KIND` to a list and `/objects/KIND/NAMESPACE/NAME` to one object. Cluster-scoped objects

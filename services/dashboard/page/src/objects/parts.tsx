@@ -12,7 +12,7 @@ import { apiState } from './api-health.js';
 import { nowMs } from './clock.js';
 import type { FeedState } from './feed.js';
 import { type PodCell, type PodTone, toneLabels, podTones } from './model/pods.js';
-import { podLink } from './places.js';
+import { podLink } from './links.js';
 
 /** Shows an error and advice about it. */
 export function ErrorNotice({ error, subject }: { readonly error: Error; readonly subject: string }) {

@@ -4,12 +4,12 @@ import { useEffect, useState } from 'preact/hooks';
 import { ApiError, callComponent, list } from '../api.js';
 import { components } from '../live/live.js';
 import { clockText } from '../model/format.js';
-import { queryHistory } from '../past.js';
+import { queryHistory } from '../history-client.js';
 import { route, setQuery } from '../router.js';
 import { Notice } from '../ui/notice.js';
-import { type Decision, isDecision, type MatrixCell, buildDecisionMatrix } from './model/why-matrix.js';
+import { type Decision, isDecision, type MatrixCell, buildDecisionMatrix } from './model/decision-matrix.js';
 import { NamespaceField, Spinner } from './parts.js';
-import { podLink } from './places.js';
+import { podLink } from './links.js';
 
 /**
  * Explains why a pod was scheduled to its node, or why it is unschedulable, with the results of each

@@ -15,7 +15,7 @@ import {
   type Workload,
 } from './model/workloads.js';
 import { Age, ErrorNotice, FeedBanner, NamespaceField, PodCells, Spinner, ToneLegend } from './parts.js';
-import { objectLink } from './places.js';
+import { objectLink } from './links.js';
 import { WorkloadActions } from './workload-actions.js';
 
 const resources = ['deployments', 'statefulsets', 'daemonsets', 'jobs'] as const;

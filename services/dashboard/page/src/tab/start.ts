@@ -1,6 +1,6 @@
 import { signal } from '@preact/signals';
 import { setClusterClock } from '../cluster-clock.js';
-import { spareWorkerTimes } from '../model/spare-times.js';
+import { spareWorkerTimes } from '../model/spare-worker-times.js';
 import { route, setQuery } from '../router.js';
 import { replaceTransport } from '../transport.js';
 import { workersOutliveReloads } from './cluster-worker.js';

@@ -5,7 +5,7 @@ import type uPlot from 'uplot';
 import { formatLogTime } from '../logs/times.js';
 import { effectiveTheme } from '../theme.js';
 import { useSize } from '../ui/use-size.js';
-import type { Period } from './model/address.js';
+import type { Period } from './model/view-state.js';
 import { type Chart, type Mark, valuesAt, valueText } from './model/charts.js';
 import { timeRangeOf, createPlot, toPlotData, swatchClassOf } from './plot.js';
 

@@ -13,7 +13,7 @@ import {
   type QueryChanges,
   shiftPeriod,
   type UsageViewState,
-} from './model/address.js';
+} from './model/view-state.js';
 
 interface Props {
   readonly viewState: UsageViewState;

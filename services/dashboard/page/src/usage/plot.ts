@@ -1,7 +1,7 @@
 import { type Metric, type UsageResponse, usageMetrics } from '@kubelab/history/usage';
 import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import type { Period } from './model/address.js';
+import type { Period } from './model/view-state.js';
 import { type Chart, isolatedPoints, valueText } from './model/charts.js';
 
 /** usage.css places the marks and the cursor with the same sizes. */

@@ -7,7 +7,7 @@ import { route } from '../router.js';
 import { Notice } from '../ui/notice.js';
 import { ChartCard, type Cursor } from './chart-card.js';
 import { Filters, PeriodControls, ScopeButtons, navigateWithChanges } from './controls.js';
-import { drillDown, usageLink, parseUsageViewState, periodChanges } from './model/address.js';
+import { drillDown, usageLink, parseUsageViewState, periodChanges } from './model/view-state.js';
 import { buildCharts, labelsOf } from './model/charts.js';
 import { timeRangeOf, swatchClassOf } from './plot.js';
 import { type Usage, useUsage } from './use-usage.js';

@@ -6,9 +6,9 @@ import { useEffect } from 'preact/hooks';
 import { ApiError } from '../api.js';
 import { clusterNowMs } from '../cluster-clock.js';
 import { poll } from '../objects/clock.js';
-import { queryHistory } from '../past.js';
+import { queryHistory } from '../history-client.js';
 import { session } from '../session.js';
-import { periodLengths, periodOf, toUsageQuery, type UsageViewState } from './model/address.js';
+import { periodLengths, periodOf, toUsageQuery, type UsageViewState } from './model/view-state.js';
 import { type Mark, buildMarks } from './model/charts.js';
 
 const slowRefreshMs = 60_000;

@@ -5,7 +5,7 @@ import { signal } from '@preact/signals';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { stopwatchText } from '../model/format.js';
 import { copyText } from '../ui/clipboard.js';
-import { SimulationNotice } from './simulated.js';
+import { SimulationNotice } from './simulation-notice.js';
 import { showErrorOnFailure, getCluster } from './state.js';
 
 const dialogs = {

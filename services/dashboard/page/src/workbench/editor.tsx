@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks';
-import { storedList } from '../ui/stored.js';
+import { storedList } from '../ui/stored-list.js';
 import { CodeField } from './code-field.js';
 import { runCommand, runningCommand } from './shell.js';
 import { showErrorOnFailure, getCluster } from './state.js';

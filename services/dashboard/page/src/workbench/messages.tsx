@@ -5,7 +5,7 @@ import { MessageDialog, type MessageRef } from '../live/messages/message-dialog.
 import { nextMessage } from '../live/next-message.js';
 import { raftChangeCount, raftHistory } from '../live/raft/history.js';
 import type { MessageFilter, PendingMessage } from '../tab/contract.js';
-import { describeMessage } from './model/message-words.js';
+import { describeMessage } from './model/describe-message.js';
 import { showErrorOnFailure, getCluster, isPaused } from './state.js';
 import { dropNext, messageFilter, isStepping, steppedMessages, stepToNextMessage, stepIntoElection } from './stepping.js';
 

@@ -1,7 +1,7 @@
 // The state of the in-browser terminal: the transcript, the command queue and the command history.
 
 import { computed, signal } from '@preact/signals';
-import { storedList } from '../ui/stored.js';
+import { storedList } from '../ui/stored-list.js';
 import { type CommandRun, isAtPrompt, runsUntilInterrupted, applyShellEvent } from './model/transcript.js';
 import { showErrorOnFailure, getCluster, showPane, workbenchError } from './state.js';
 

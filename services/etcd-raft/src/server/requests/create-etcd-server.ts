@@ -16,7 +16,7 @@ import { validateRange, validateTxn } from '../../mvcc/txn.js';
 import { encodeTxnEntry } from '../../state/entry.js';
 import { leaseLimits } from '../../state/lessor.js';
 import type { PasswordHasher } from '../../state/passwords.adapter.js';
-import { checkLeaseKeys, checkTxnPermissions, isReadOnly, isSerializable } from '../../state/permit.js';
+import { checkLeaseKeys, checkTxnPermissions, isReadOnly, isSerializable } from '../../state/txn-checks.js';
 import { readTxn, type StoreState } from '../../state/state-machine.js';
 import { Tokens } from '../../state/tokens.js';
 import type { AppliedEntry, LeaderRpcs, PeerClients } from '../peers/peers.js';

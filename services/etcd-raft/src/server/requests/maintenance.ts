@@ -2,7 +2,7 @@ import { storeError, type TxnRequest } from '@kubelab/store';
 import { saveState } from '../../bolt/save-state.js';
 import type { AlarmRequest, AlarmResponse, Caller, EtcdServer } from '../../etcd-server.js';
 import { noMember } from '../../state/members.js';
-import { mayPut } from '../../state/permit.js';
+import { mayPut } from '../../state/txn-checks.js';
 import {
   forwardInternal,
   authenticateCaller,

@@ -5,7 +5,7 @@ import { Multimap } from '../model/multimap.js';
 import { componentKindOf } from '../model/names.js';
 import { clockErrorMs, detectionMs, inFlightMs, lateReportMs } from '../model/tolerances.js';
 import type { Link } from './graph.js';
-import { EventIndex } from './references.js';
+import { EventIndex } from './event-index.js';
 
 /** A link to a disturbance that lasts until `toMs`. */
 export type Suspect = Link & { readonly toMs: number };

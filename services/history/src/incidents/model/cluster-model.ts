@@ -12,8 +12,8 @@ import {
 import { membershipsOf, collectPerMembership } from './membership.js';
 import { componentKindOf, isObserver, isComponentKind } from './names.js';
 import { deriveQuorumEvents } from './quorum.js';
-import { shutdownsIn, linkClusterCrashes, addMachineFailures } from './shared-fate.js';
-import { refineTimesByRequests, mergeFailureReports } from './sightings.js';
+import { shutdownsIn, linkClusterCrashes, addMachineFailures } from './correlated-failures.js';
+import { refineTimesByRequests, mergeFailureReports } from './failure-reports.js';
 import { covers, mergeSpans, type Span, intersectSpans, widenSpan } from './spans.js';
 import { detectionMs, reactionMs } from './tolerances.js';
 

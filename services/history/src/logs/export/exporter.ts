@@ -2,7 +2,7 @@ import { type Counter, readExportSettings, type OtlpPost, createOtlpClient } fro
 import { waitForAbort, DiskError } from '@kubelab/world';
 import type { RecorderContext } from '../../recorder.js';
 import { type FollowResult, readLinesAfter, formatPosition, parsePosition } from '../follow.js';
-import { TimeSlicer } from '../pace.js';
+import { TimeSlicer } from '../time-slicer.js';
 import { Scanner } from '../scanner.js';
 import { selectAll } from '../selection.js';
 import type { LogOffset, LogStore } from '../store.js';

@@ -8,7 +8,7 @@ import {
 } from '@kubelab/api';
 import type { Client, EventRecorder } from '@kubelab/client';
 import type { ContainerRuntime } from '../../runtime/cri.js';
-import type { PodSyncState } from '../memory.js';
+import type { PodSyncState } from '../sync-state.js';
 import type { Allocatable } from '../sources/env.js';
 import { isStaticPod } from '../spec.js';
 import { shutdownMessages } from '../status/shutdown-messages.js';

@@ -3,7 +3,7 @@ import { keyOf, podSubject } from '@kubelab/client';
 import { type StepCause, type StepWait, formatSeconds, type Tracer } from '@kubelab/telemetry';
 import type { Clock } from '@kubelab/world';
 import type { ContainerStatus } from '../../runtime/cri.js';
-import type { ContainerSyncState, PodSyncState } from '../memory.js';
+import type { ContainerSyncState, PodSyncState } from '../sync-state.js';
 
 /** After this long without a crash, the back-off is reset and the next crash begins a new incident. */
 const crashLoopWindowMs = 600_000;

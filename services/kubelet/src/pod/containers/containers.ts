@@ -19,12 +19,12 @@ import {
   terminationPathAnnotation,
 } from '../../runtime/cri.js';
 import { actuatedFromStatus, chooseResizeStepInPod } from '../admission/resize.js';
-import type { ContainerSyncState, PodSyncState } from '../memory.js';
+import type { ContainerSyncState, PodSyncState } from '../sync-state.js';
 import type { PodAction } from '../plan.js';
 import { startPodSpan } from '../pod-spans.js';
 import { ConfigError, buildContainerEnv, type EnvSources, expandVariables } from '../sources/env.js';
 import { formatGoDuration, graceMsOf, mountsOf } from '../spec.js';
-import type { PendingOperations } from '../starts.js';
+import type { PendingOperations } from '../pending-operations.js';
 import type { StatusReporter } from '../status/report.js';
 import { terminationLogPathOf } from '../status/termination-message.js';
 import { withMachineLogs } from '../volumes/node-logs.adapter.js';

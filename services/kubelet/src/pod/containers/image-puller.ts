@@ -11,7 +11,7 @@ import type { World } from '@kubelab/world';
 import { type ContainerRuntime, RuntimeError } from '../../runtime/cri.js';
 import type { Image } from '../../runtime/process/images.js';
 import { credentialsHash } from '../../runtime/pull-records.js';
-import type { ContainerSyncState, RunningPull } from '../memory.js';
+import type { ContainerSyncState, RunningPull } from '../sync-state.js';
 import type { EnvSources } from '../sources/env.js';
 import type { Backoff } from './backoff.js';
 import { notEnforcedReason } from './unsupported.js';

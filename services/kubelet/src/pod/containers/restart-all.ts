@@ -1,6 +1,6 @@
 import { type Container, hasRestartAllRule, type Pod } from '@kubelab/api';
 import { type ContainerStatus, roundAnnotation } from '../../runtime/cri.js';
-import type { PodSyncState } from '../memory.js';
+import type { PodSyncState } from '../sync-state.js';
 import type { Runs } from '../status/runs.js';
 import { shouldRestart, ruleActionOf } from './restart-policy.js';
 

@@ -8,7 +8,7 @@ import { chooseResizeStep } from '../admission/resize.js';
 import { apiWaitMs, completesInTime } from '../api-wait.js';
 import { recordReadiness } from '../containers/container-steps.js';
 import { currentRoundOf } from '../containers/restart-all.js';
-import type { PodSyncState, StatusWrite } from '../memory.js';
+import type { PodSyncState, StatusWrite } from '../sync-state.js';
 import { containersOf, isStaticPod } from '../spec.js';
 import { listRunsWithMessages, type Runs } from './runs.js';
 import { type ContainerView, type PodView, computePodStatus, statusPatch } from './status.js';

@@ -1,7 +1,7 @@
 import type { Pod } from '@kubelab/api';
 import type { World } from '@kubelab/world';
 import type { ContainerRuntime, ContainerStatus, PodSandbox } from '../../runtime/cri.js';
-import type { PodSyncState } from '../memory.js';
+import type { PodSyncState } from '../sync-state.js';
 import { containersOf } from '../spec.js';
 import { terminationLogPathOf, readTerminationMessage } from './termination-message.js';
 

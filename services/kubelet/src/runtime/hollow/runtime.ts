@@ -16,7 +16,7 @@ import type { ContainerStats } from '../cri-stats.js';
 import type { Image } from '../process/images.js';
 import { addressAt, nextFreeAddressIndex } from '../process/network.js';
 import type { SimulatedLog, SimulatedRuntime } from './contract.js';
-import { type Annotations, type HollowLifecycle, lifecycleOf, missingImagesAnnotation } from './life.js';
+import { type Annotations, type HollowLifecycle, lifecycleOf, missingImagesAnnotation } from './lifecycle.js';
 import type { TimingWheel, WheelEntry } from './timing-wheel.js';
 
 export interface HollowRuntimeOptions {

@@ -27,7 +27,7 @@ import { listExecPids, killExecs } from '../process/exec.js';
 import { writeRecord } from '../process/files.js';
 import type { Image } from '../process/images.js';
 import { readProcessStats, sharedNetworkPods } from '../process/stats.js';
-import { type NodeIpv6Config, podIpv6Address } from '../second-family.js';
+import { type NodeIpv6Config, podIpv6Address } from '../dual-stack.js';
 import { shimCommand } from '../shim.js';
 import type { SocketSource } from '../socket-sources.js';
 import { Cgroups, describeUnenforcedLimits, unlimitedResources } from './cgroups/cgroup.adapter.js';
@@ -39,8 +39,8 @@ import {
   prepareContainer,
   startupFiles,
 } from './container.js';
-import { type ExitDependencies, observeExit, stopContainer } from './container-end.js';
-import { killPodProcesses } from './end-node.js';
+import { type ExitDependencies, observeExit, stopContainer } from './container-exit.js';
+import { killPodProcesses } from './tear-down.js';
 import { commandsFolder, execInContainer, execSyncInContainer } from './exec.js';
 import { readBoundingCapabilities, resizeTerminal } from './host/host.adapter.js';
 import { inspectHostLayout } from './host/host-layout.js';
@@ -57,7 +57,7 @@ import { findContainerProblem } from './refusals.js';
 import { killPauseProcess, pausePlanFile, startPauseProcess } from './sandbox.js';
 import { systemPath } from './shell.js';
 import { missingCapabilities } from './spec.js';
-import { killRecordedProcesses, waitUntilStarted } from './started.js';
+import { killRecordedProcesses, waitUntilStarted } from './container-start.js';
 import { findSysctlProblem } from './sysctls.js';
 import { findUserNamespaceProblem } from './user-namespace.js';
 

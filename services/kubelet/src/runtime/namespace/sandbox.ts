@@ -3,7 +3,7 @@ import type { ProcessReference, World } from '@kubelab/world';
 import { groupIdCount } from '../../machine/user-ids.adapter.js';
 import { type PodSandbox, RuntimeError } from '../cri.js';
 import { readText, writeScratch } from '../process/files.js';
-import { readRecordedProcess } from '../recorded.js';
+import { readRecordedProcess } from '../recorded-process.js';
 import type { MonitorDependencies } from './monitor.js';
 import { attachPod, type PodNetwork } from './network/pod-network.js';
 import { StartupNotices } from './notices.js';

@@ -2,7 +2,7 @@ import type { World } from '@kubelab/world';
 import { groupIdCount, hasSingleId, userIdCount } from '../../machine/user-ids.adapter.js';
 import { type ContainerConfig, type LinuxContainerConfig, type PodSandbox, RuntimeError } from '../cri.js';
 import { readText } from '../process/files.js';
-import { readTextInRoot } from './image/within.adapter.js';
+import { readTextInRoot } from './image/rootfs-paths.adapter.js';
 import { firstHostIdOf, idsPerPod } from './user-namespace.js';
 
 /** The user and groups of a container's processes. */

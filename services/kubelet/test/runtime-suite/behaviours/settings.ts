@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir } from 'node:fs/promises';
 import type { Behaviour } from '../behaviour.js';
 import { type TestNode, scriptContainer, TestPod } from '../harness.js';
-import { createBoundPvc } from './owners.js';
+import { createBoundPvc } from './volume-ownership.js';
 
 const neverRestart = { restartPolicy: 'Never' };
 const createPod = TestPod.create;

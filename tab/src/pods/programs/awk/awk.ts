@@ -3,7 +3,7 @@ import { ProgramError, UnsupportedError } from '../../system/errors.js';
 import { Options } from '../../system/options.js';
 import { linesOf } from '../../system/pipe.js';
 import { readInputs, resolvePath, readFile } from '../../system/task.js';
-import { type Jump, AwkInterpreter } from './machine.js';
+import { type Jump, AwkInterpreter } from './interpreter.js';
 import { parseAwk } from './parse.js';
 import { requireSupportedName } from './source.js';
 import type { Rule } from './syntax.js';

@@ -5,7 +5,7 @@
 import type { BudgetRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { addReplica, specChange, hostnameKey, spreadReplicas } from '../remedies.js';
 import { type Finding, type Row, symptomsIn, violates } from '../row.js';
-import { budgetsOf, hasPersistentVolume, resolveIntOrPercent } from '../settings.js';
+import { budgetsOf, hasPersistentVolume, resolveIntOrPercent } from '../workload-settings.js';
 import { stateAt, eventsOf, isTargeted, isInUse, nameOf, findOutages, periodsWhere, podsOf } from '../timeline.js';
 
 const pendingMsMin = 10_000;

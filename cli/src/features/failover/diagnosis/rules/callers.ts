@@ -5,7 +5,7 @@
 import { humanDuration } from '@kubelab/chaos';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { statefulReason } from '../settings.js';
+import { statefulReason } from '../workload-settings.js';
 import {
   stateAt,
   isAvailable,

@@ -7,7 +7,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, Timed, WorkloadRecord } from '../../evidence/contract.js';
 import { addReadinessProbe, containerChange, replaceHandler } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { describeProbe, findServingContainer } from '../settings.js';
+import { describeProbe, findServingContainer } from '../workload-settings.js';
 import {
   stateAt,
   canServe,

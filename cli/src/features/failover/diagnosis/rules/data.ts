@@ -6,7 +6,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { FaultPeriod } from '../../contract.js';
 import type { WorkloadRecord } from '../../evidence/contract.js';
 import { type Finding, type Row, violates } from '../row.js';
-import { hasPersistentVolume, statefulReason } from '../settings.js';
+import { hasPersistentVolume, statefulReason } from '../workload-settings.js';
 import { isTargeted, podsOf, propagationMs } from '../timeline.js';
 
 /** Replication and flushing normally lag by less than this. */

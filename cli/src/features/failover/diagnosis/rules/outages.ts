@@ -13,7 +13,7 @@ import {
   spreadReplicas,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, overlaps, type Row, successRate, symptomsIn } from '../row.js';
-import { budgetsOf, describeProbe, resolveIntOrPercent, findServingContainer, statefulReason } from '../settings.js';
+import { budgetsOf, describeProbe, resolveIntOrPercent, findServingContainer, statefulReason } from '../workload-settings.js';
 import {
   stateAt,
   canServe,

@@ -14,7 +14,7 @@ import {
   setReadinessProbe,
 } from '../remedies.js';
 import { type Attempt, type Finding, faultAt, type Row, successRate, symptomsIn } from '../row.js';
-import { describeProbe, findServingContainer } from '../settings.js';
+import { describeProbe, findServingContainer } from '../workload-settings.js';
 import {
   stateAt,
   eventsOf,

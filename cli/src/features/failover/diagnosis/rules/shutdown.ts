@@ -6,7 +6,7 @@ import { humanDuration } from '@kubelab/chaos';
 import type { PodRecord, WorkloadRecord } from '../../evidence/contract.js';
 import { containerChange, delayShutdown } from '../remedies.js';
 import { type Attempt, type Finding, type Row, symptomsIn } from '../row.js';
-import { graceSeconds, preStopSeconds, findServingContainer } from '../settings.js';
+import { graceSeconds, preStopSeconds, findServingContainer } from '../workload-settings.js';
 import { canServe, eventsOf, isInUse, nameOf, podsOf, propagationMs, servicesOf } from '../timeline.js';
 
 /** The client may notice an exit this long before the pod's status shows it. */

@@ -8,7 +8,7 @@ import {
   withExistingInstances,
 } from '../../model/fault-fields.js';
 import { route } from '../../router.js';
-import { Checkbox } from '../../ui/check.js';
+import { Checkbox } from '../../ui/checkbox.js';
 import { components } from '../live.js';
 import { chaosError, injectFault } from './chaos.js';
 

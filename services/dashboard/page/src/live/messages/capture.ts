@@ -1,7 +1,7 @@
 import { computed, effect, signal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { runLater } from '../../objects/clock.js';
-import { storedList } from '../../ui/stored.js';
+import { storedList } from '../../ui/stored-list.js';
 import { setContentCapture } from '../live.js';
 
 /**

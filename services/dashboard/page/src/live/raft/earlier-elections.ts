@@ -1,7 +1,7 @@
 import type { Incident, IncidentList } from '@kubelab/history/incidents';
 import { messageOf } from '@kubelab/world/helpers';
 import { useEffect, useState } from 'preact/hooks';
-import { queryHistory } from '../../past.js';
+import { queryHistory } from '../../history-client.js';
 import { components } from '../live.js';
 
 /** Only this many recent incidents are searched, because loading each incident takes a request. */

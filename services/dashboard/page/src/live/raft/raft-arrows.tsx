@@ -2,7 +2,7 @@ import './raft-arrows.css';
 import { useEffect, useMemo } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import type { Flow } from '../../model/flows.js';
-import { messageGroupOf } from '../../model/kinds.js';
+import { messageGroupOf } from '../../model/message-groups.js';
 import type { RaftMemberSnapshot } from '../../model/raft-history.js';
 import { onFlow } from '../live.js';
 import { shortName } from './short-name.js';

@@ -3,11 +3,11 @@ import { useSignal } from '@preact/signals';
 import { useEffect, useMemo, useRef } from 'preact/hooks';
 import type { Flow } from '../../model/flows.js';
 import { clockText, durationText } from '../../model/format.js';
-import type { MessageGroup } from '../../model/kinds.js';
+import type { MessageGroup } from '../../model/message-groups.js';
 import type { Playback } from '../../model/playback.js';
 import { type LinkRate, linkKey } from '../../model/rates.js';
 import { RaftPanel } from '../raft/raft-panel.js';
-import { TopologyDiagram } from '../topology/plane.js';
+import { TopologyDiagram } from '../topology/topology-diagram.js';
 import { RecordedMessages } from './recorded-messages.js';
 
 const speeds = [0.1, 0.5, 1, 4, 16] as const;

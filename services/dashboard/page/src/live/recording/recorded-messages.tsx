@@ -1,6 +1,6 @@
 import { useSignal } from '@preact/signals';
 import { bytesText, clockText } from '../../model/format.js';
-import { messageGroupOf } from '../../model/kinds.js';
+import { messageGroupOf } from '../../model/message-groups.js';
 import type { Playback } from '../../model/playback.js';
 
 const rowsMax = 300;

@@ -7,7 +7,7 @@ import { rateText } from '../../model/format.js';
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { connectionRates, connections, connectionFailures } from '../connections.js';
 import { boxStyle } from './box-style.js';
-import { lazyComponent } from './on-demand.js';
+import { lazyComponent } from './lazy-component.js';
 import { podProblems } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';
 

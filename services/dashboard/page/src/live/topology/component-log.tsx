@@ -4,7 +4,7 @@ import { useEffect } from 'preact/hooks';
 import { ApiError } from '../../api.js';
 import { clockText } from '../../model/format.js';
 import { poll } from '../../objects/clock.js';
-import { queryHistory } from '../../past.js';
+import { queryHistory } from '../../history-client.js';
 import { setQuery } from '../../router.js';
 
 const linesMax = 6;

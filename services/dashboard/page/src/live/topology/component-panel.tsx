@@ -6,7 +6,7 @@ import type { LinkRate } from '../../model/rates.js';
 import { FaultButtons, nodeFaultButtons } from '../chaos/fault-buttons.js';
 import { components } from '../live.js';
 import { ComponentLog } from './component-log.js';
-import { SidePanelHeader } from './side-head.js';
+import { SidePanelHeader } from './side-panel-header.js';
 
 /** The most common process faults. The chaos view offers all other faults. */
 const processFaults: readonly {

@@ -1,7 +1,7 @@
 import { shortKey } from '@kubelab/telemetry/connections';
 import type { MemberSnapshot } from '../../model/cards.js';
 import type { LinkRate } from '../../model/rates.js';
-import { objectLink } from '../../objects/places.js';
+import { objectLink } from '../../objects/links.js';
 import { EndpointsTab } from '../../objects/tabs/endpoints-tab.js';
 import { ComponentPanel } from './component-panel.js';
 import { ConnectionList } from './connection-list.js';
@@ -9,7 +9,7 @@ import { ConnectionPanel } from './connection-panel.js';
 import { FlowList } from './flow-list.js';
 import { LinkPanel } from './link-panel.js';
 import { LinksList } from './links-list.js';
-import { SidePanelHeader } from './side-head.js';
+import { SidePanelHeader } from './side-panel-header.js';
 
 const objectKinds = {
   service: { title: 'Service', group: '', resource: 'services' },

@@ -3,7 +3,7 @@
 
 import { bottomOf } from '../../model/boxes.js';
 import type { Flow } from '../../model/flows.js';
-import { messageGroupOf, type MessageGroup, messageGroups } from '../../model/kinds.js';
+import { messageGroupOf, type MessageGroup, messageGroups } from '../../model/message-groups.js';
 import type { Layout } from '../../model/layout.js';
 import { linkKey } from '../../model/rates.js';
 import { routeOf } from '../../model/routes.js';

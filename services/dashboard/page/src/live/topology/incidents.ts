@@ -3,10 +3,10 @@ import { type ReadonlySignal, useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { findRelatedIncident } from '../../model/happenings.js';
+import { findRelatedIncident } from '../../model/activity-log.js';
 import { poll } from '../../objects/clock.js';
-import { queryHistory } from '../../past.js';
-import { activityEntries, updateActivity } from '../happenings.js';
+import { queryHistory } from '../../history-client.js';
+import { activityEntries, updateActivity } from '../activity-feed.js';
 
 const pollMs = 1_500;
 const lookbackMs = 3_600_000;

@@ -3,16 +3,16 @@ import type { ListedMessage } from '@kubelab/telemetry/contents';
 import { useSignal } from '@preact/signals';
 import { useEffect, useRef } from 'preact/hooks';
 import { bytesText, clockText } from '../../model/format.js';
-import { messageGroupOf } from '../../model/kinds.js';
+import { messageGroupOf } from '../../model/message-groups.js';
 import { filterMessages, formatRow, mergeMessages } from '../../model/message-rows.js';
 import { route, setQuery } from '../../router.js';
-import { Checkbox } from '../../ui/check.js';
+import { Checkbox } from '../../ui/checkbox.js';
 import { ActiveFaults } from '../chaos/active-faults.js';
 import { activeFaults, chaosMessage, injectFault } from '../chaos/chaos.js';
 import { watchEdge } from '../live.js';
 import { setCaptureAllowed, isCaptureAllowed } from '../messages/capture.js';
 import { MessageDialog } from '../messages/message-dialog.js';
-import { SidePanelHeader } from './side-head.js';
+import { SidePanelHeader } from './side-panel-header.js';
 
 /** New messages are collected and shown at this interval, because nobody could read them faster. */
 const renderIntervalMs = 250;

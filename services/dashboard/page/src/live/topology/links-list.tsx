@@ -1,6 +1,6 @@
 import { rateText } from '../../model/format.js';
 import type { LinkRate } from '../../model/rates.js';
-import { SidePanelHeader } from './side-head.js';
+import { SidePanelHeader } from './side-panel-header.js';
 
 /**
  * Lists the network links between components as buttons, busiest first. This replaces the diagram for

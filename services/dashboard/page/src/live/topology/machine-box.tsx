@@ -5,7 +5,7 @@ import { pluralize } from '../../model/format.js';
 import { otherNodes } from '../../model/layout.js';
 import { type Machine, noMachine } from '../../model/machine-layout.js';
 import { type NodeCard, describeNode, taintText } from '../../objects/model/nodes.js';
-import { objectLink } from '../../objects/places.js';
+import { objectLink } from '../../objects/links.js';
 import { boxStyle } from './box-style.js';
 import type { BoxContents } from './placement.js';
 import { Pod } from './pod.js';

@@ -1,6 +1,6 @@
 import './message-arrow.css';
 import { parseInstanceName } from '@kubelab/topology';
-import { messageGroupOf } from '../../model/kinds.js';
+import { messageGroupOf } from '../../model/message-groups.js';
 import { clientName, type Layout } from '../../model/layout.js';
 import { routeOf } from '../../model/routes.js';
 import { moveAlong, buildTrack } from '../../model/track.js';

@@ -2,12 +2,12 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 import { clusterNowMs } from '../../cluster-clock.js';
 import { filterAndLimitRows, toIngressCard, type Row, buildRows, toServiceCard, toSliceCard } from '../../model/application.js';
 import { otherNodes } from '../../model/layout.js';
-import { type PodMove, PodMoveTracker } from '../../model/pod-places.js';
+import { type PodMove, PodMoveTracker } from '../../model/pod-moves.js';
 import type { Scene } from '../../model/scene.js';
 import { useNodes, useObjects, usePods, useReplicaSets, useWorkloads } from '../../objects/cluster-feeds.js';
 import { foreignNodesOf, type NodeCard } from '../../objects/model/nodes.js';
 import type { PodCell } from '../../objects/model/pods.js';
-import { updateActivity } from '../happenings.js';
+import { updateActivity } from '../activity-feed.js';
 
 /** The nodes and pods in one box of the diagram. */
 export interface BoxContents {

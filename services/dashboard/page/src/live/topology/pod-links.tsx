@@ -13,7 +13,7 @@ import { isBroken, type PodLink, buildPodLinks, findPodProblems } from '../../mo
 import { lastSeenMs } from '../../model/recent-connections.js';
 import { poll } from '../../objects/clock.js';
 import type { PodCell } from '../../objects/model/pods.js';
-import { queryHistory } from '../../past.js';
+import { queryHistory } from '../../history-client.js';
 import { browserCluster } from '../../tab/tab.js';
 import { activeFaults } from '../chaos/chaos.js';
 import { connectionFailures } from '../connections.js';

@@ -4,7 +4,7 @@ import type { Box } from '../../model/boxes.js';
 import { pluralize } from '../../model/format.js';
 import type { PodVariant } from '../../model/machine-layout.js';
 import type { PodCell } from '../../objects/model/pods.js';
-import { podLink } from '../../objects/places.js';
+import { podLink } from '../../objects/links.js';
 import { boxStyle } from './box-style.js';
 import { podProblems } from './pod-traffic-state.js';
 import { highlightClass } from './scene.js';

@@ -1,5 +1,5 @@
 import type { IncidentSummary } from '@kubelab/history/incidents';
-import { objectLink } from '../../objects/places.js';
+import { objectLink } from '../../objects/links.js';
 import { link } from '../../router.js';
 import { emptyServices } from '../service-health.js';
 

@@ -3,11 +3,11 @@ import { useSignal } from '@preact/signals';
 import { useEffect } from 'preact/hooks';
 import { ApiError } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { collapseRepeats } from '../../model/folding.js';
-import type { ActivityEntry } from '../../model/happening.js';
-import { activityEntryOf } from '../../model/happenings.js';
+import { collapseRepeats } from '../../model/collapse-repeats.js';
+import type { ActivityEntry } from '../../model/activity-entry.js';
+import { activityEntryOf } from '../../model/activity-log.js';
 import { poll } from '../../objects/clock.js';
-import { queryHistory } from '../../past.js';
+import { queryHistory } from '../../history-client.js';
 import { session } from '../../session.js';
 
 const pollMs = 1_000;

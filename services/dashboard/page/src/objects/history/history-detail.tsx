@@ -9,11 +9,11 @@ import type {
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, requestJson } from '../../api.js';
 import { clusterNowMs } from '../../cluster-clock.js';
-import { queryHistory } from '../../past.js';
+import { queryHistory } from '../../history-client.js';
 import { Notice } from '../../ui/notice.js';
 import { authorOf, changeKey, formatObjectYaml, formatDateTime } from '../model/history.js';
 import { Age, ErrorNotice, Spinner } from '../parts.js';
-import { objectLink } from '../places.js';
+import { objectLink } from '../links.js';
 import { DiffText, YamlText } from '../text-views.js';
 import { TraceLink } from './history-parts.js';
 

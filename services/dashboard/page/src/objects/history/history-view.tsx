@@ -10,7 +10,7 @@ import { kinds, useKinds } from '../discovery.js';
 import { indexAt, formatDateTime, searchChanges } from '../model/history.js';
 import { findKind } from '../model/kinds.js';
 import { ErrorNotice, FeedBanner, NamespaceField, Spinner } from '../parts.js';
-import { parseNamespaceSegment } from '../places.js';
+import { parseNamespaceSegment } from '../links.js';
 import { ChangeDetail, RevisionComparison } from './history-detail.js';
 import { ChangeTable, Slider } from './history-parts.js';
 import { useChanges } from './use-changes.js';

@@ -1,6 +1,6 @@
 import type { ChangeList, ChangeQuery } from '@kubelab/history/changes';
 import { useEffect, useState } from 'preact/hooks';
-import { queryHistory } from '../../past.js';
+import { queryHistory } from '../../history-client.js';
 import { poll } from '../clock.js';
 import { mergeChanges } from '../model/history.js';
 

@@ -4,7 +4,7 @@ import { lastHop } from '@kubelab/telemetry/connections';
 import { connections } from '../../live/connections.js';
 import { useObjects } from '../cluster-feeds.js';
 import { endpointRows, describeService } from '../model/endpoints.js';
-import { podLink } from '../places.js';
+import { podLink } from '../links.js';
 
 const rowsMax = 200;
 const toneByState = { ready: 'good', 'not ready': 'bad', 'no port': 'bad', terminating: 'warn' };

@@ -2,7 +2,7 @@ import { isObject, type JsonObject } from '@kubelab/api/json';
 import type { EventList } from '@kubelab/history/changes';
 import { messageOf } from '@kubelab/world/helpers';
 import { useEffect, useState } from 'preact/hooks';
-import { queryHistory } from '../../past.js';
+import { queryHistory } from '../../history-client.js';
 import { Notice } from '../../ui/notice.js';
 import type { RawRow } from '../model/table.js';
 import { Age, ErrorNotice, FeedBanner, Spinner } from '../parts.js';

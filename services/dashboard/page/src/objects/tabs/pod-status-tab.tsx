@@ -6,7 +6,7 @@ import { useEffect, useState } from 'preact/hooks';
 import { ApiError, request } from '../../api.js';
 import { poll } from '../clock.js';
 import { containerStatusesOf, exitText, diagnosePod } from '../model/pod-findings.js';
-import { podLink } from '../places.js';
+import { podLink } from '../links.js';
 import { EventsTable, useEvents } from './events-tab.js';
 import { PodVolumes } from './pod-volumes.js';
 

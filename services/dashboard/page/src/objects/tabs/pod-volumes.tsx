@@ -3,7 +3,7 @@ import { type ClaimChain, claimChainsOf, claimState } from '@kubelab/api/pod-cla
 import { useEffect, useState } from 'preact/hooks';
 import { ApiError, requestJson } from '../../api.js';
 import { poll } from '../clock.js';
-import { objectLink } from '../places.js';
+import { objectLink } from '../links.js';
 
 const pollMs = 2_000;
 const claimKind = { group: '', resource: 'persistentvolumeclaims' };

@@ -7,7 +7,7 @@ import { apiVersionOf, type Kind, kindOfReference, pathOf } from '../model/kinds
 import { type OwnedObject, buildOwnerTrees, type TreeNode } from '../model/owners.js';
 import { type Column, parseTable, type RawRow } from '../model/table.js';
 import { ErrorNotice, Spinner } from '../parts.js';
-import { objectLink } from '../places.js';
+import { objectLink } from '../links.js';
 
 const refreshMs = 10_000;
 /** At most this many objects of each kind are listed. Any further objects are missing from the tree. */

@@ -5,7 +5,7 @@ import { ApiError, requestJson, createSampledTrace } from '../../api.js';
 import { link } from '../../router.js';
 import { withoutManagedFields } from '../model/history.js';
 import { pathOf } from '../model/kinds.js';
-import type { ObjectRef } from '../model/place.js';
+import type { ObjectRef } from '../model/object-ref.js';
 import { DiffText, YamlText } from '../text-views.js';
 
 interface Edit {

@@ -3,7 +3,7 @@
 import type { Rollout } from '@kubelab/history/changes';
 import type { IncidentSummary } from '@kubelab/history/incidents';
 import { type MetricName, metricNames, type Unit, type UsageResponse } from '@kubelab/history/usage';
-import type { Period, UsageViewState } from './address.js';
+import type { Period, UsageViewState } from './view-state.js';
 
 /** At most this many incidents and this many rollouts are marked: the latest ones. */
 const marksMax = 50;

@@ -2,7 +2,7 @@ import type { StageStep } from '@kubelab/launcher';
 import type { World } from '@kubelab/world';
 import { isWithin } from '../../../machine/mount-table.adapter.js';
 import type { Mount } from '../../cri.js';
-import { resolveInRoot } from './within.adapter.js';
+import { resolveInRoot } from './rootfs-paths.adapter.js';
 
 /**
  * Makes the folders of the image cache read-only for a container. A volume that contains a cache folder is

@@ -9,7 +9,7 @@ import { RuntimeError } from '../../cri.js';
 import { toolCommand, toolsMountPoint } from '../host/tools.js';
 import { scriptPath, systemPath } from '../shell.js';
 import { type Layer, readVerifiedArchive } from './layer-archive.adapter.js';
-import { hostPathInRoot } from './within.adapter.js';
+import { hostPathInRoot } from './rootfs-paths.adapter.js';
 
 /** How many more files and bytes an image may unpack. Each applied layer reduces the budget. */
 export interface UnpackBudget {

@@ -1,0 +1,182 @@
+import { ApiError, findResourceByName } from '@kubelab/api';
+import { diagnosedKinds, type Evidence, get, type Target } from '@kubelab/history-service/diagnosis';
+import { styled, type Terminal, UsageError } from '@kubelab/terminal';
+import { extractPod } from '../../features/why/decisions.js';
+import { diagnoseObject } from '../../features/why/diagnose-object.js';
+import type { WhyConnectionOptions } from '../../features/why/explain-connection.js';
+import { historyNotes } from '../../features/why/notes.js';
+import { type LiveEvidence, type WhySession, withSession } from '../../features/why/read-evidence.js';
+import { findServicePort, parseTarget } from '../../features/why/connection-target.js';
+import type { CommandHost } from '../../host/command-host.js';
+import { readManifestFile } from '../../host/manifest-file.js';
+import { type WhyOptions, predictScheduling, explainScheduling } from './why-scheduled.js';
+import { formatConnectionReport, whyConnection } from './why-connection.js';
+import { formatDiagnosis, formatNotes, formatOutage } from './why-object.js';
+
+export interface WhyQuery extends WhyOptions {
+  /** KIND/NAME, or a pod as NAME or NAMESPACE/NAME. */
+  readonly object: string | undefined;
+  /** The path of a manifest, which is not applied. `-` is standard input. */
+  readonly file?: string | undefined;
+  readonly namespace: string;
+  /** True if `namespace` comes from the kubeconfig context because `--namespace` was not given. */
+  readonly isNamespaceImplicit: boolean;
+  readonly to?: string | undefined;
+  readonly toNamespace?: string | undefined;
+}
+
+type Explainer = (terminal: Terminal, session: WhySession) => Promise<number>;
+
+/** Handles all forms of `kubelab why`. Returns the exit code. */
+export async function answerWhy(host: CommandHost, dataDirectory: string, query: WhyQuery): Promise<number> {
+  const { terminal } = host;
+  const explain = await parseQuery(host, query);
+  const tryExplain = () =>
+    withSession(host, dataDirectory, (session) => {
+      const { lastKnown } = session.evidence;
+      for (const line of lastKnown ? formatOutage(lastKnown) : []) {
+        if (query.output === 'json') terminal.progress(line);
+        else terminal.print(styled(terminal, 'yellow', line));
+      }
+      return explain(terminal, session);
+    });
+  // If the chosen apiserver fails during the command, the second attempt uses another apiserver or the last
+  // known state.
+  return tryExplain()
+    .catch((error: unknown) => (error instanceof ApiError ? tryExplain() : Promise.reject(error)))
+    .catch((error: unknown) => {
+      if (!(error instanceof ApiError)) throw error;
+      throw new UsageError(
+        `the apiserver did not respond: ${error.message}; see 'kubelab status' and 'kubelab incidents last'`,
+      );
+    });
+}
+
+/** Checks the arguments before any connection is opened. */
+async function parseQuery(host: CommandHost, query: WhyQuery): Promise<Explainer> {
+  const { object, to, file, namespace } = query;
+  if (object === undefined && to !== undefined)
+    throw new UsageError('specify the source pod: kubelab why POD --to TARGET', 2);
+  if (object === undefined && file !== undefined) {
+    const pod = extractPod(await readManifestFile(host, file), namespace);
+    return (terminal, session) => predictScheduling(terminal, session, pod, query);
+  }
+  if (object === undefined || (file !== undefined && to === undefined))
+    throw new UsageError('specify a pod, or a manifest with -f', 2);
+  if (to !== undefined) parseTarget(to);
+  if (!/^[^/]+(\/[^/]+)?$/.test(object))
+    throw new UsageError(`name an object as KIND/NAME, for example service/web; not '${object}'`, 2);
+  return (terminal, session) => explainObject(terminal, session, { ...query, object });
+}
+
+async function explainObject(
+  terminal: Terminal,
+  session: WhySession,
+  query: WhyQuery & { readonly object: string },
+): Promise<number> {
+  const { object, namespace, to, output } = query;
+  const { evidence } = session;
+  const target = await resolveTarget(evidence, query);
+  const [name = '', podNamespace] = object.split('/').reverse();
+  const source: Target = target ?? { kind: 'Pod', namespace: podNamespace ?? namespace, name };
+  const isImplicit = query.isNamespaceImplicit && (target !== undefined || podNamespace === undefined);
+  if (isImplicit && (await isOnlyInDefault(evidence, source))) {
+    terminal.progress(
+      `${target ? object : `pod/${object}`} is not in namespace ${namespace}; using namespace default`,
+    );
+    return explainObject(terminal, session, { ...query, namespace: 'default' });
+  }
+  if (to !== undefined || source.kind === 'Ingress')
+    return printConnection(terminal, evidence, source, { ...query, from: object });
+  if (target === undefined)
+    return explainScheduling(terminal, session, `${source.namespace}/${name}`, query).finally(
+      () => output === 'text' && printPodProblems(terminal, evidence, source),
+    );
+  const diagnosis = await diagnoseObject(evidence, target);
+  if (output === 'json') terminal.print(JSON.stringify(diagnosis, null, 2));
+  else for (const line of formatDiagnosis(terminal, diagnosis)) terminal.print(line);
+  return diagnosis.works ? 0 : 1;
+}
+
+/**
+ * Returns whether the object is found, live or in the history, in the `default` namespace but not in the
+ * target's. The command then falls back to `default`, which scripts written for kubelab 0.11 and earlier rely
+ * on.
+ */
+async function isOnlyInDefault(evidence: Evidence, target: Target): Promise<boolean> {
+  if (target.namespace === '' || target.namespace === 'default') return false;
+  const hasExisted = async (ref: Target) =>
+    (await get(evidence, ref.kind, ref)) !== undefined || (await evidence.edits(ref)).length > 0;
+  return !(await hasExisted(target)) && hasExisted({ ...target, namespace: 'default' });
+}
+
+/** Returns 0 if an endpoint can be reached. Text output also diagnoses a failing target or Ingress. */
+async function printConnection(
+  terminal: Terminal,
+  evidence: LiveEvidence,
+  source: Target,
+  options: WhyConnectionOptions,
+): Promise<number> {
+  if (source.kind !== 'Pod' && source.kind !== 'Ingress')
+    throw new UsageError('--to needs a pod or an Ingress as the source of the connection', 2);
+  const destination = options.to === undefined ? undefined : parseTarget(options.to);
+  const namespace = options.toNamespace ?? source.namespace;
+  const report = await whyConnection(
+    evidence,
+    options,
+    destination?.kind === 'service' ? `${namespace}/${destination.name}` : undefined,
+  );
+  const lines =
+    options.output === 'json' ? [JSON.stringify(report, null, 2)] : formatConnectionReport(terminal, report);
+  if (options.output === 'text' && destination?.kind !== 'address') {
+    const subject: Target = destination
+      ? { kind: destination.kind === 'pod' ? 'Pod' : 'Service', namespace, name: destination.name }
+      : source;
+    const service = subject.kind === 'Service' ? await get(evidence, 'Service', subject) : undefined;
+    const diagnosis = await diagnoseObject(
+      evidence,
+      subject,
+      destination && findServicePort(service?.spec?.ports ?? [], destination),
+    );
+    const notes = diagnosis.notes.filter((note) => !report.notes?.includes(note));
+    if (!diagnosis.works || diagnosis.configurationChanges.length > 0)
+      lines.push('', ...formatDiagnosis(terminal, { ...diagnosis, notes, withoutHistory: undefined }));
+  }
+  for (const line of lines) terminal.print(line);
+  return report.open ? 0 : 1;
+}
+
+/** Reads KIND/NAME. Returns undefined for a pod given as NAME or NAMESPACE/NAME. */
+async function resolveTarget(
+  evidence: Evidence,
+  { object, namespace }: { readonly object: string; readonly namespace: string },
+): Promise<Target | undefined> {
+  const [kindName = '', name] = object.split('/');
+  const kindInfo = findResourceByName(kindName === 'claim' ? 'pvc' : kindName.toLowerCase());
+  if (kindInfo === undefined || name === undefined) return undefined;
+  // A namespace can have the name of a kind, such as `ingress` or `jobs`.
+  if ((await get(evidence, 'Pod', { namespace: kindName, name })) !== undefined) return undefined;
+  const kind = diagnosedKinds.find((candidate) => candidate === kindInfo.kind);
+  if (kind !== undefined) return { kind, namespace: kindInfo.namespaced ? namespace : '', name };
+  throw new UsageError(
+    `'kubelab why' explains Services, Ingresses, workloads, pods, PVCs and nodes; 'kubelab trace ${object}' shows the changes of any object`,
+  );
+}
+
+/**
+ * Prints the pod's current problems below its scheduling decision. For a healthy pod, prints only the
+ * diagnosis notes.
+ */
+async function printPodProblems(terminal: Terminal, evidence: LiveEvidence, pod: Target): Promise<void> {
+  try {
+    const diagnosis = await diagnoseObject(evidence, pod);
+    if (diagnosis.findings[0]?.state === 'off') return;
+    const lines = diagnosis.findings.some(({ state }) => state !== 'works')
+      ? formatDiagnosis(terminal, diagnosis)
+      : formatNotes([...diagnosis.notes, ...historyNotes(diagnosis)]);
+    if (lines.length > 0) for (const line of ['', ...lines]) terminal.print(line);
+  } catch (error) {
+    if (!(error instanceof UsageError || error instanceof ApiError)) throw error;
+    terminal.progress(`its current state is unknown: ${error.message}`);
+  }
+}

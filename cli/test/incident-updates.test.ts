@@ -1,0 +1,27 @@
+import type { IncidentSummary } from '@kubelab/history/incidents';
+import t from 'tap';
+import { IncidentUpdates } from '../src/actions/compose/incident-updates.js';
+
+t.test('each change of an incident is reported once', async (t) => {
+  const updates = new IncidentUpdates();
+  const incident: IncidentSummary = {
+    id: 1,
+    title: 'dns-0 ended',
+    state: 'ongoing',
+    startMs: 0,
+    lastMs: 0,
+    open: [],
+    subjects: [],
+    stepCount: 1,
+  };
+  const linesAfter = (change: Partial<IncidentSummary>) => updates.takeNewLines({ ...incident, ...change });
+  t.strictSame(linesAfter({}), ['Incident 1: dns-0 ended']);
+  t.strictSame(linesAfter({ id: 2 }), ['Incident 2: dns-0 ended']);
+  t.strictSame(linesAfter({ remedies: ['Down for 900 ms: start it.'] }), [
+    'Incident 1: Down for 900 ms: start it.',
+  ]);
+  // A remedy that differs only in its duration is not printed again.
+  t.strictSame(linesAfter({ remedies: ['Down for 1.9 s: start it.'] }), []);
+  t.match(linesAfter({ state: 'resolved' }), [/has recovered/, /kubelab incidents 1/]);
+  t.strictSame(linesAfter({ state: 'resolved' }), []);
+});

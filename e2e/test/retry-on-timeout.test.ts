@@ -1,0 +1,27 @@
+import { describeMissing } from '@kubelab/wire';
+import t from 'tap';
+import { retryOnTimeout } from '../src/retry-on-timeout.js';
+import type { Result } from '../src/run.js';
+
+const [busyMessage = '', unresponsiveMessage = '', downMessage = ''] = (['busy', 'unresponsive', 'down'] as const).flatMap(
+  (reason) => describeMissing([{ name: 'history-0', reason }]),
+);
+
+/** Counts how often `retryOnTimeout` runs a kubelab command whose first run returns `firstResult`. */
+async function countAttempts(commandLine: string, firstResult: Partial<Result>): Promise<number> {
+  let attempts = 0;
+  await retryOnTimeout(commandLine.split(' '), async () => {
+    attempts += 1;
+    return { code: 0, stdout: '', stderr: '', ...(attempts === 1 ? firstResult : {}) };
+  });
+  return attempts;
+}
+
+t.test('only a read-only command that reports a timeout is repeated', async (t) => {
+  t.equal(await countAttempts('incidents', { stderr: busyMessage }), 2);
+  t.equal(await countAttempts('why web', { stdout: unresponsiveMessage }), 2);
+  t.equal(await countAttempts('incidents', { stderr: downMessage }), 1);
+  t.equal(await countAttempts('logs', { stdout: busyMessage }), 1);
+  for (const commandLine of ['kill leader', 'trace apply -f web.yaml', 'trace --bodies'])
+    t.equal(await countAttempts(commandLine, { stderr: busyMessage }), 1, commandLine);
+});

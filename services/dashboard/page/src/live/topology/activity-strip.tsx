@@ -1,0 +1,163 @@
+import type { IncidentSummary } from '@kubelab/history/incidents';
+import { useSignal } from '@preact/signals';
+import { useEffect } from 'preact/hooks';
+import { clusterNowMs } from '../../cluster-clock.js';
+import { FreshnessBanner } from '../../incidents/freshness-banner.js';
+import { mergeActivity } from '../../model/collapse-repeats.js';
+import { clockText } from '../../model/format.js';
+import type { ActivityEntry } from '../../model/activity-entry.js';
+import { findRelatedIncident } from '../../model/activity-log.js';
+import { usePods } from '../../objects/cluster-feeds.js';
+import { link, setQuery } from '../../router.js';
+import { chaosError, chaosMessage, injectFault } from '../chaos/chaos.js';
+import { activityEntries, updateActivity } from '../activity-feed.js';
+import { lacksComponent } from '../live.js';
+import { emptyServices } from '../service-health.js';
+import { type RecentIncidents, useIncidents } from './incidents.js';
+import { ServiceAlerts } from './service-alerts.js';
+import { useUserChanges } from './user-changes.js';
+
+const incidentLinksMax = 2;
+const stateTones = { ongoing: 'bad', recovered: 'warn', resolved: 'good', unknown: 'warn' } as const;
+
+const incidentLink = ({ id }: IncidentSummary) => link('/incidents', String(id));
+
+/**
+ * Describes recent events below the diagram, links to the reports of the latest incidents, and offers a
+ * first experiment: to kill the leader.
+ */
+export function ActivityStrip() {
+  const recentIncidents = useIncidents();
+  const lines = useActivityEntries();
+  const isHealthy = emptyServices.value.length === 0 && recentIncidents.incidents.length === 0;
+  return (
+    <>
+      <FreshnessBanner freshness={recentIncidents.freshness} receivedAtMs={recentIncidents.receivedMs} error={recentIncidents.error} />
+      <ServiceAlerts incidents={recentIncidents.incidents} />
+      <section class="happenings" aria-label="What happened">
+        {lines.length === 0 && isHealthy ? (
+          <p class="happenings-none">
+            <strong>Your changes and all failures will appear here.</strong>{' '}
+            <span class="muted">
+              Kill the Raft leader: another member is elected, and no acknowledged write is lost.
+            </span>
+          </p>
+        ) : (
+          <ol aria-live="polite">
+            {lines.map((entry) => (
+              <ActivityLine
+                key={`${entry.name} ${entry.text}`}
+                entry={entry}
+                incident={findRelatedIncident(entry, recentIncidents.incidents)}
+              />
+            ))}
+          </ol>
+        )}
+        <IncidentLinks {...recentIncidents} />
+        <KillLeaderButton />
+      </section>
+    </>
+  );
+}
+
+/** Returns the events that the dashboard has seen, and the changes that users have made. */
+function useActivityEntries(): ActivityEntry[] {
+  const podFeed = usePods('');
+  useEffect(() => {
+    const podCells = podFeed?.items.items() ?? [];
+    if (podCells.length > 0) updateActivity((activityLog) => activityLog.recordPods(podCells, clusterNowMs()));
+  }, [podFeed?.version.value]);
+  return mergeActivity({ events: activityEntries.value, changes: useUserChanges() }, clusterNowMs());
+}
+
+function ActivityLine(props: { readonly entry: ActivityEntry; readonly incident: IncidentSummary | undefined }) {
+  const { atMs, name, text, tone, scheduler, count } = props.entry;
+  // Link to the incident report only if the entry has no link of its own.
+  const incident = props.entry.target === undefined ? props.incident : undefined;
+  const href = incident === undefined ? props.entry.target : incidentLink(incident);
+  const sentence = (
+    <>
+      <strong>{name}</strong> {text}
+    </>
+  );
+  return (
+    <li>
+      <time class="muted number" dateTime={new Date(atMs).toISOString()}>
+        {clockText(atMs).slice(0, 10)}
+      </time>
+      <span class={`dot dot-${tone}`} aria-hidden="true" />
+      {href === undefined ? (
+        <span class="happening-text" title={`${name} ${text}`}>
+          {sentence}
+        </span>
+      ) : (
+        <a
+          class="happening-text"
+          href={href}
+          title={incident ? `Incident report: ${incident.title}` : `${name} ${text}`}
+        >
+          {sentence}
+        </a>
+      )}
+      {count === undefined ? null : <span class="badge number">{count} times</span>}
+      {scheduler === undefined ? null : (
+        <button
+          type="button"
+          class="happenings-more"
+          onClick={() => setQuery({ select: `${scheduler}|*`, filter: 'binding' })}
+        >
+          Show the binding
+        </button>
+      )}
+    </li>
+  );
+}
+
+function IncidentLinks({ incidents, receivedMs, error }: RecentIncidents) {
+  if (error !== '' && receivedMs.value === undefined)
+    return (
+      <p class="stories muted" title={error}>
+        Incidents could not be loaded: {error}
+      </p>
+    );
+  return (
+    <nav class="stories" aria-label="Latest incidents">
+      {incidents
+        .toSorted((a, b) => Number(a.open.length > 0) - Number(b.open.length > 0))
+        .slice(-incidentLinksMax)
+        .reverse()
+        .map((incident) => (
+          <a class="story-link" key={incident.id} href={incidentLink(incident)} title={incident.title}>
+            <span class={`badge badge-${stateTones[incident.state]}`}>{incident.state}</span>
+            <span class="story-title">{incident.title}</span>
+            <strong>Why? →</strong>
+          </a>
+        ))}
+    </nav>
+  );
+}
+
+function KillLeaderButton() {
+  const unavailableReason = lacksComponent('chaos') ? 'needs chaos-0' : 'chaos-0 is not responding';
+  const isKilling = useSignal(false);
+  const killLeader = async () => {
+    isKilling.value = true;
+    await injectFault({ kind: 'kill', target: 'leader' }, 'Kill the leader');
+    isKilling.value = false;
+  };
+  return (
+    <div class="happenings-act">
+      <button
+        type="button"
+        class="button button-danger"
+        disabled={isKilling.value || chaosError.value !== ''}
+        onClick={() => void killLeader()}
+      >
+        Kill the leader
+      </button>
+      <p class="muted" role="status" title={chaosMessage.value}>
+        {chaosError.value === '' ? chaosMessage.value : unavailableReason}
+      </p>
+    </div>
+  );
+}

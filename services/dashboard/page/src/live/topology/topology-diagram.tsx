@@ -1,0 +1,188 @@
+import './plane.css';
+import { parseInstanceName } from '@kubelab/topology';
+import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks';
+import { animationNowMs, clockSpeed } from '../../cluster-clock.js';
+import { type ComponentReport, buildCard, type MemberSnapshot } from '../../model/cards.js';
+import type { Flow } from '../../model/flows.js';
+import type { MessageGroup } from '../../model/message-groups.js';
+import { type Layout, runsInContainers } from '../../model/layout.js';
+import type { LinkRate } from '../../model/rates.js';
+import { plannedLinks } from '../../model/routes.js';
+import { effectiveTheme } from '../../theme.js';
+import { useSize } from '../../ui/use-size.js';
+import { findBrokenLinks } from './broken-links.js';
+import { FlowCanvas, type SparkClock } from './flow-canvas.js';
+import { MachineBox } from './machine-box.js';
+import { MessageArrow } from './message-arrow.js';
+import { ComponentCard } from './component-card.js';
+import { lazyComponent } from './lazy-component.js';
+import type { Placement } from './placement.js';
+import { useChart } from './use-chart.js';
+
+interface TopologyDiagramProps {
+  /** The components. The layout is computed again whenever the identity of this array changes. */
+  readonly componentNames: readonly string[];
+  readonly states: readonly ComponentReport[];
+  readonly members: readonly MemberSnapshot[];
+  /** Undefined in a recording, which has no nodes and pods. */
+  readonly placement: Placement | undefined;
+  readonly faults: Parameters<typeof findBrokenLinks>[0];
+  /** Calls the listener with each flow, until the returned function is called. */
+  readonly onFlow: (listener: (flows: readonly Flow[]) => void) => () => void;
+  readonly links: readonly LinkRate[];
+  readonly hiddenGroups: ReadonlySet<MessageGroup>;
+  readonly selected: string;
+  readonly select: (selection: string) => void;
+}
+
+/** Below this scale, the smallest labels get a larger font. */
+const smallScale = 0.8;
+
+const liveClock: SparkClock = { nowMs: animationNowMs, isPaused: () => clockSpeed.peek() === 0 };
+const recordingClock: SparkClock = { nowMs: () => performance.now(), isPaused: () => false };
+
+const Bands = lazyComponent(async () => (await import('./bands.js')).Bands);
+const PodLinks = lazyComponent(async () => (await import('./pod-links.js')).PodLinks);
+
+const isObserver = (name: string) => parseInstanceName(name)?.description.observer === true;
+
+/**
+ * Matches links that the canvas omits: load balancer traffic is drawn as connections, and DNS queries are
+ * drawn from the kube-proxies.
+ */
+const isDrawnElsewhere = (key: string) => /load-balancer|^client\|dns/.test(key);
+
+/** Maintains the canvas with its links and flows. */
+function useFlowCanvas(props: TopologyDiagramProps, layout: Layout | undefined, scale: number) {
+  const { componentNames, faults, onFlow, links, hiddenGroups, selected } = props;
+  const canvas = useRef<HTMLCanvasElement>(null);
+  const flowCanvas = useRef<FlowCanvas | undefined>(undefined);
+  useLayoutEffect(() => {
+    const element = canvas.current;
+    const context = element?.getContext('2d');
+    if (element === null || context === null || context === undefined) return;
+    const clock = props.placement === undefined ? recordingClock : liveClock;
+    const newCanvas = new FlowCanvas(element, context, clock);
+    flowCanvas.current = newCanvas;
+    const unsubscribeFlows = onFlow((flows) => newCanvas.addFlows(flows));
+    const unsubscribeTheme = effectiveTheme.subscribe(() => requestAnimationFrame(() => newCanvas.recolour()));
+    // scripts/measurements/dashboard.mjs reads the number of drawn frames, which is not exposed otherwise.
+    Object.defineProperty(element, 'framesDrawn', { get: () => newCanvas.framesDrawn });
+    return () => {
+      unsubscribeFlows();
+      unsubscribeTheme();
+      newCanvas.stop();
+    };
+  }, []);
+  // The links must move in the same frame as the cards.
+  useLayoutEffect(() => {
+    if (layout !== undefined) flowCanvas.current?.setLayout(layout, scale);
+  }, [layout, scale]);
+  const downNames = props.states
+    .filter(({ state }) => state !== 'running' && state !== 'starting')
+    .map(({ name }) => name)
+    .join();
+  const plannedKeys = useMemo(() => plannedLinks(componentNames), [componentNames]);
+  useEffect(() => {
+    const brokenKeys = findBrokenLinks(faults, componentNames);
+    const isDown = (name: string) => downNames.split(',').includes(name);
+    // Monitoring components (observers) poll every component. Their links would clutter the diagram, so they
+    // appear only when selected.
+    const shouldDraw = ({ key, a, b }: LinkRate) =>
+      plannedKeys.has(key) ||
+      [key, a, b].includes(selected) ||
+      !(isObserver(a) || isObserver(b) || isDrawnElsewhere(key));
+    const busyKeys = new Set(
+      links
+        .filter((link) => link.perSecond > 0 && shouldDraw(link) && !isDown(link.a) && !isDown(link.b))
+        .map(({ key }) => key),
+    );
+    const drawnLinks = [...new Set([...busyKeys, ...plannedKeys])].map((key) => ({
+      key,
+      style: brokenKeys.has(key) ? ('faulty' as const) : busyKeys.has(key) ? ('busy' as const) : ('quiet' as const),
+    }));
+    flowCanvas.current?.setLinks(drawnLinks, { selected, hiddenGroups });
+  }, [links, selected, hiddenGroups, faults, plannedKeys, downNames]);
+  return { canvas, drawing: flowCanvas };
+}
+
+/** The diagram: machines with their pods, a canvas with the links, and a button for each component. */
+export function TopologyDiagram(props: TopologyDiagramProps) {
+  const { componentNames, states, members, placement, selected, select } = props;
+  const frameRef = useRef<HTMLDivElement>(null);
+  const size = useSize(frameRef);
+  const downComponents = states.filter(({ state }) => state === 'down' || state === 'silent').map(({ name }) => name);
+  const { chart, scale } = useChart(componentNames, placement, size, downComponents);
+  const layout = chart?.layout;
+  const height = Math.floor((layout?.height ?? 0) * scale);
+  const { canvas, drawing: flowCanvas } = useFlowCanvas(props, layout, scale);
+  const linkAt = (event: MouseEvent) => flowCanvas.current?.linkAt(event.offsetX, event.offsetY);
+  const statesByName = new Map(states.map((state) => [state.name, state]));
+  const getCard = (name: string) => buildCard(name, statesByName.get(name), members);
+  const scaleStyle = { transform: `scale(${scale})` };
+  return (
+    <div class={`plane card ${scale < smallScale ? 'plane-small' : ''}`} ref={frameRef}>
+      {layout?.places.size === 0 && layout.machines.length === 0 ? (
+        <p class="plane-empty">{placement?.placeholder ?? 'No pods yet'}</p>
+      ) : null}
+      <div
+        class="plane-inner"
+        style={{ height: `${height}px`, top: `${Math.max(0, Math.floor((size.height - height) / 2))}px` }}
+      >
+        <div class="plane-layer" style={scaleStyle}>
+          {layout?.captions.map(({ text, x, y }) => (
+            <span class="plane-caption" key={text} style={{ left: `${x}px`, top: `${y}px` }}>
+              {text}
+            </span>
+          ))}
+        </div>
+        <canvas
+          ref={canvas}
+          onMouseMove={(event) => {
+            const key = linkAt(event);
+            flowCanvas.current?.hover(key ?? '');
+            event.currentTarget.style.cursor = key === undefined ? 'default' : 'pointer';
+          }}
+          onMouseLeave={() => flowCanvas.current?.hover('')}
+          onClick={(event) => {
+            const key = linkAt(event);
+            if (key !== undefined) select(key);
+          }}
+        />
+        <div class="plane-layer" style={scaleStyle}>
+          {chart?.heads.length ? <Bands chart={chart} selected={selected} select={select} /> : null}
+          {placement && chart?.pods.size ? (
+            <PodLinks chart={chart} pods={placement.pods} select={select} />
+          ) : null}
+          {chart?.layout.machines.map((box) => (
+            <MachineBox
+              key={box.name}
+              box={box}
+              chart={chart}
+              contents={placement?.contentsOf(box.name)}
+              placeholder={placement?.placeholder}
+              kubeletState={getCard(box.name).variant}
+              isContainer={runsInContainers(componentNames) && componentNames.includes(box.name)}
+              hasExternalKubelet={placement?.foreignNodes.includes(box.name) ?? false}
+            />
+          ))}
+        </div>
+        <ul class="plane-layer plane-nodes" style={scaleStyle}>
+          {[...(layout?.places.values() ?? [])].map((place) => (
+            <ComponentCard
+              key={place.name}
+              position={place}
+              card={getCard(place.name)}
+              isSelected={selected === place.name}
+              select={select}
+              onHover={(name) => flowCanvas.current?.hover(name)}
+            />
+          ))}
+        </ul>
+        <div class="plane-layer" style={scaleStyle}>
+          {layout === undefined || placement === undefined ? null : <MessageArrow layout={layout} />}
+        </div>
+      </div>
+    </div>
+  );
+}

@@ -1,0 +1,93 @@
+import { asExit, sortByTime, createEvent, type Event, is, isAbout, isExit, withExactTime } from './events.js';
+import { fallbackCause } from './fallback-causes.js';
+import { isComponentKind, machineNameOf } from './names.js';
+import { covers } from './spans.js';
+import { timingErrorMs } from './tolerances.js';
+
+/*
+ * Links failures to a common cause when components fail together because they share a machine, or because the
+ * whole cluster went down.
+ */
+
+function withCommonCause(commonCause: Event, failure: Event): Event {
+  return { ...failure, causes: [...failure.causes, fallbackCause(commonCause.kind, commonCause.subject)] };
+}
+
+/** Makes each crash of the whole cluster the cause of the stops and exits around it. */
+export function linkClusterCrashes(events: readonly Event[]): readonly Event[] {
+  return events.filter((event) => is(event, 'cluster.ended')).reduce(linkClusterCrash, events);
+}
+
+function linkClusterCrash(events: readonly Event[], crash: Event): Event[] {
+  const period = { fromMs: crash.earliestMs, toMs: crash.untilMs ?? crash.timeMs };
+  // If a component does not come back after the crash, history-0 reports it as unresponsive as of history-0's
+  // start time.
+  const isMissing = (event: Event) => is(event, 'component.silent') && event.timeMs === crash.untilMs;
+  const isPartOfCrash = (event: Event) =>
+    (isExit(event) || is(event, 'component.stopping') || isMissing(event)) &&
+    covers(period, event.earliestMs);
+  const otherEvents = events
+    .filter((event) => event !== crash && !(is(event, 'history.stopped') && covers(period, event.timeMs)))
+    .map((event) => {
+      if (!isPartOfCrash(event)) return event;
+      return withCommonCause(crash, event.inferred ? asExit(withExactTime(event, crash.timeMs)) : event);
+    });
+  return sortByTime([
+    withExactTime(crash, Math.min(crash.timeMs, (events.find(isPartOfCrash) ?? crash).timeMs)),
+    ...otherEvents,
+  ]);
+}
+
+/** Adds an event for each Compose machine that is known to be down, or whose components all fail together. */
+export function addMachineFailures(events: readonly Event[], components: readonly string[]): Event[] {
+  const failures = events.filter(
+    (event) =>
+      is(event, 'component.ended', 'component.silent') &&
+      !event.causes.some(({ kind }) => kind === 'cluster.ended'),
+  );
+  const actions = events.filter(
+    (event) => is(event, 'command.given', 'component.stopping') || event.includesPods,
+  );
+  // A machine may have been removed after its failure.
+  const allComponents = [...new Set([...components, ...failures.map(({ name }) => name)])];
+  const replacements = new Map<Event, Event[]>();
+  for (const firstFailure of failures) {
+    const machine = machineNameOf(firstFailure.name);
+    if (machine === undefined || replacements.has(firstFailure)) continue;
+    const machineComponents = allComponents.filter((name) => machineNameOf(name) === machine);
+    const isNear = ({ timeMs }: Event) => Math.abs(timeMs - firstFailure.timeMs) < timingErrorMs;
+    const hitsMachine = (event: Event) =>
+      isNear(event) && [event.name, ...event.targets].some((name) => machineComponents.includes(name));
+    const machineFailures = failures.filter((event) => hitsMachine(event) && !replacements.has(event));
+    const isMachineKnownDown = machineFailures.some((failure) => failure.machine !== undefined);
+    const haveAllFailed = machineComponents.length > 1 && machineComponents.every((name) => machineFailures.some((failure) => failure.name === name));
+    const hasOtherCause =
+      actions.some(hitsMachine) || failures.some((event) => isNear(event) && isComponentKind(event.name, 'history'));
+    if (!isMachineKnownDown && (!haveAllFailed || hasOtherCause)) continue;
+    const commonCause = createEvent({
+      kind: machineFailures.some(isExit) ? 'machine.ended' : 'machine.silent',
+      instance: machine,
+      subject: `machine/${machine}`,
+      timeMs: firstFailure.timeMs,
+      inferred: isMachineKnownDown ? undefined : true,
+    });
+    for (const failure of machineFailures) {
+      const hasExited = is(commonCause, 'machine.ended') && failure.untilMs === undefined;
+      const linkedFailure = withCommonCause(commonCause, hasExited ? asExit(withExactTime(failure, commonCause.timeMs)) : failure);
+      replacements.set(failure, failure === firstFailure ? [commonCause, linkedFailure] : [linkedFailure]);
+    }
+  }
+  return sortByTime(events.flatMap((event) => replacements.get(event) ?? event));
+}
+
+/**
+ * Returns the cluster shutdowns. These are the stops of history-0, except those after which it found that the
+ * cluster had kept running.
+ */
+export function shutdownsIn(events: readonly Event[]): Event[] {
+  return events
+    .filter((event) => isAbout(event, 'history'))
+    .filter(
+      (event, index, all) => is(event, 'history.stopped') && all[index + 1]?.kind !== 'history.resumed',
+    );
+}

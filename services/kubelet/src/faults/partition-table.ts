@@ -1,0 +1,112 @@
+import type { World } from '@kubelab/world';
+import { messageOf } from '@kubelab/world/helpers';
+import { RuntimeError } from '../runtime/cri.js';
+import { nodeResourceNames } from '../runtime/namespace/records.js';
+import { systemPath } from '../runtime/namespace/shell.js';
+import { type Partition, type PartitionNode, partitionChains, parseDropCounts } from './partition-rules.js';
+
+const counterRefreshMs = 2_000;
+
+const tableNameOf = (dataDirectory: string) => `inet ${nodeResourceNames(dataDirectory).bridge}-cut`;
+const deleteTableCommands = (table: string) => `add table ${table}\ndelete table ${table}\n`;
+
+/**
+ * Deletes the node's nftables table of injected network partitions. Idempotent. Rejects with RuntimeError.
+ */
+export async function removePartitions(world: World, dataDirectory: string): Promise<void> {
+  await runNft(world, deleteTableCommands(tableNameOf(dataDirectory)));
+}
+
+/**
+ * Keeps a node's injected network partitions in one nftables table, which outlives the kubelet. Calls must
+ * not overlap.
+ */
+export class PartitionTable {
+  readonly #world: World;
+  readonly #tableName: string;
+  readonly #node: PartitionNode;
+  /** The nft commands that were last applied, or undefined if the table's content is unknown. */
+  #appliedCommands: string | undefined;
+  /**
+   * Dropped packets by fault id. Rewriting the table resets its counters, so earlier counts are stored
+   * separately.
+   */
+  #earlierHits = new Map<string, number>();
+  #currentHits = new Map<string, number>();
+  #countedAtMs = 0;
+
+  constructor(world: World, dataDirectory: string, node: PartitionNode) {
+    this.#world = world;
+    this.#tableName = tableNameOf(dataDirectory);
+    this.#node = node;
+  }
+
+  /** Returns why nftables cannot be used, or undefined. Changes no rule. */
+  unsupportedReason(): Promise<string | undefined> {
+    const samplePartition: Partition = { id: 'check', addresses: undefined, peers: undefined, direction: 'both' };
+    return runNft(this.#world, this.#buildCommands([samplePartition]), ['--check']).then(
+      () => undefined,
+      (error: unknown) => `that needs nftables (${messageOf(error)})`,
+    );
+  }
+
+  async write(partitions: readonly Partition[]): Promise<void> {
+    const commands = this.#buildCommands(partitions);
+    if (commands === this.#appliedCommands) return;
+    await runNft(this.#world, commands);
+    this.#appliedCommands = commands;
+    this.#earlierHits = new Map(partitions.map(({ id }) => [id, this.hits(id)]));
+    this.#currentHits = new Map();
+  }
+
+  hits(id: string): number {
+    return (this.#earlierHits.get(id) ?? 0) + (this.#currentHits.get(id) ?? 0);
+  }
+
+  /**
+   * Reads the drop counters, at most every `counterRefreshMs`. That limit is ignored while a fault has no hits,
+   * so that a reported zero is never stale.
+   */
+  async refreshCounters(): Promise<void> {
+    const nowMs = this.#world.clock.monotonicMs();
+    const isDue = nowMs - this.#countedAtMs >= counterRefreshMs;
+    if (![...this.#earlierHits.keys()].some((id) => isDue || this.hits(id) === 0)) return;
+    this.#countedAtMs = nowMs;
+    try {
+      this.#currentHits = parseDropCounts(await runNft(this.#world, `list table ${this.#tableName}\n`));
+    } catch (error) {
+      if (!(error instanceof RuntimeError)) throw error;
+      // A firewall restart has removed the table. The next write restores it, or reports the error.
+      this.#appliedCommands = undefined;
+    }
+  }
+
+  #buildCommands(partitions: readonly Partition[]): string {
+    const table = partitions.length === 0 ? '' : `table ${this.#tableName} {\n${partitionChains(this.#node, partitions)}\n}\n`;
+    return `${deleteTableCommands(this.#tableName)}${table}`;
+  }
+}
+
+function runNft(world: World, commands: string, flags: readonly string[] = []): Promise<string> {
+  return runTool(world, ['nft', ...flags, '-f', '-'], commands);
+}
+
+/** Returns the program's output. Rejects with RuntimeError. */
+export async function runTool(
+  world: World,
+  [command = '', ...args]: readonly string[],
+  input = '',
+): Promise<string> {
+  const { exitCode, stdout, stderr } = await world.processes.run({
+    command,
+    args,
+    env: { PATH: systemPath },
+    workingDirectory: '/',
+    stdin: new TextEncoder().encode(input),
+    timeoutMs: 20_000,
+    outputBytesMax: 4 * 2 ** 20,
+  });
+  if (exitCode === 0) return new TextDecoder().decode(stdout);
+  const [reason] = new TextDecoder().decode(stderr).trim().split('\n');
+  throw new RuntimeError(`${command}: ${reason || `exit code ${exitCode}`}`);
+}

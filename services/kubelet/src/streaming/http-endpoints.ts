@@ -1,0 +1,70 @@
+import type { Pod } from '@kubelab/api';
+import type { UnaryHandler } from '@kubelab/wire';
+import { propertiesOf } from '@kubelab/world/helpers';
+import type { KubeletMetrics } from '../stats/kubelet-metrics.js';
+import { formatKubeletMetrics, formatResourceMetrics, buildStatsSummary } from '../stats/endpoints.js';
+import type { StatsSnapshot } from '../stats/snapshot.js';
+
+const plainTextType = 'text/plain; charset=utf-8';
+const prometheusTextType = 'text/plain; version=0.0.4; charset=utf-8';
+
+/** A folder listing (subfolder names end with a slash), or the content of a file. */
+type LogEntry = readonly string[] | Uint8Array;
+/** Returns the entry at a path below the node's /var/log. */
+export type LogReader = (path: string) => Promise<LogEntry | undefined>;
+
+const statsEndpoints: Readonly<Record<string, (snapshot: StatsSnapshot) => { type: string; text: string }>> = {
+  '/stats/summary': (snapshot) => ({
+    type: 'application/json',
+    text: JSON.stringify(buildStatsSummary(snapshot)),
+  }),
+  '/metrics': (snapshot) => ({ type: prometheusTextType, text: formatKubeletMetrics(snapshot) }),
+  '/metrics/resource': (snapshot) => ({ type: prometheusTextType, text: formatResourceMetrics(snapshot) }),
+};
+
+/**
+ * Serves the kubelet's HTTP endpoints, such as /healthz, /pods and /metrics. The apiserver forwards
+ * `nodes/NAME/proxy` requests here through the `kubelet.page` RPC.
+ */
+export function httpEndpointHandler(
+  listPods: () => readonly Pod[],
+  getSnapshot?: () => Promise<StatsSnapshot>,
+  metrics?: KubeletMetrics,
+  scrapeCadvisor?: () => Promise<string>,
+  readLog?: LogReader,
+): UnaryHandler {
+  return async ({ head }) => {
+    const path: unknown = typeof head === 'object' && head !== null ? propertiesOf(head).path : '';
+    const endpoint = String(path)
+      .replace(/[?].*$/, '')
+      .replace(/\/$/, '');
+    if (endpoint === '/healthz') return respond(200, plainTextType, 'ok');
+    if (`${endpoint}/`.startsWith('/logs/')) return serveNodeLogs(endpoint.slice('/logs/'.length), readLog);
+    if (endpoint === '/pods') {
+      const podList = { kind: 'PodList', apiVersion: 'v1', metadata: {}, items: listPods() };
+      return respond(200, 'application/json', JSON.stringify(podList));
+    }
+    if (endpoint === '/metrics/cadvisor' && scrapeCadvisor !== undefined)
+      return respond(200, prometheusTextType, await scrapeCadvisor());
+    const render = Object.hasOwn(statsEndpoints, endpoint) ? statsEndpoints[endpoint] : undefined;
+    if (render === undefined || getSnapshot === undefined)
+      return respond(404, plainTextType, '404 page not found\n');
+    const { type, text } = render(await getSnapshot());
+    return respond(200, type, endpoint === '/metrics' ? text + (metrics?.text() ?? '') : text);
+  };
+}
+
+/** Serves /logs/. Query parameters are ignored, as with Kubernetes' default `enableSystemLogQuery: false`. */
+async function serveNodeLogs(path: string, readLog: LogReader | undefined) {
+  // A simulated node has no files, and responds like a kubelet with `enableSystemLogHandler: false`.
+  if (readLog === undefined) return respond(405, plainTextType, 'logs endpoint is disabled.\n');
+  const entry = await readLog(path);
+  if (entry === undefined) return respond(404, plainTextType, '404 page not found\n');
+  if (entry instanceof Uint8Array) return { head: { code: 200, contentType: plainTextType }, payload: entry };
+  const htmlLinks = entry.map(encodeURI).map((name) => `<a href="${name}">${name}</a>\n`);
+  return respond(200, 'text/html; charset=utf-8', `<!doctype html>\n<pre>\n${htmlLinks.join('')}</pre>\n`);
+}
+
+function respond(code: number, contentType: string, text: string) {
+  return { head: { code, contentType }, payload: new TextEncoder().encode(text) };
+}
